@@ -154,6 +154,15 @@ TEST_F(MessagesTest, OnlyATransactionThatCommitsMakesEvents) {
   ExpectEvents({"ltrim|" + list});
 }
 
+TEST_F(MessagesTest, ACommandThatFailsStillTellsOfItsMisses) {
+  const std::string missing = KeyAt(1), text = KeyAt(2);
+  ASSERT_EQ(writer_.Run({"SET", text, "a"}), "OK");
+  ASSERT_EQ(writer_.Run({"CONFIG", "SET", "notify-keyspace-events", "Em"}), "OK");
+  listener_.Run({"PSUBSCRIBE", "__keyevent@0__:*"});
+  EXPECT_TRUE(writer_.Run({"SUNIONSTORE", KeyAt(0), missing, text}).starts_with("-WRONGTYPE"));
+  ExpectEvents({"keymiss|" + missing});
+}
+
 TEST_F(MessagesTest, AChangeInvalidatesWhateverCommandReadTheKey) {
   Track();
   const std::string other = KeyAt(1);

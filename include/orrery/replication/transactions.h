@@ -22,8 +22,11 @@ class Attempt : public RequestRouter {
   virtual void SubmitLast(const std::function<void()>& submit) = 0;
   /// Applies all changes or none. REQUIRES: every request has been answered.
   virtual void Commit(std::string reply) = 0;
-  /// Drops all changes.
+  /// Drops all changes and notifications, as if no request had run.
   virtual void Abort(std::string reply) = 0;
+  /// Drops all changes of a command that has run and failed. Slots without changes may still send their
+  /// notifications, such as `keymiss`.
+  virtual void RollBack(std::string reply) { Abort(std::move(reply)); }
   /// Drops all changes, and makes another attempt. Does nothing once the commit is under way.
   virtual void Restart() = 0;
   /// From now on, commands that need one of the held slots get this RESP error instead of waiting. Empty:

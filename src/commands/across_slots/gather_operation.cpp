@@ -172,7 +172,7 @@ void GatherOperation::OnRunAndDropped() {
   if (!drop_reply_ || IsError(reply_)) return Finish(std::move(reply_));
   if (IsError(*drop_reply_)) return Finish(std::move(*drop_reply_));
   if (Moved(reply_) || ORRERY_MUTATION("source-dropped-without-a-move")) return Finish(std::move(reply_));
-  environment().own_attempt->Abort(std::move(reply_));
+  environment().own_attempt->RollBack(std::move(reply_));
 }
 
 void GatherOperation::PlanDrop(const FetchedRows& source) {

@@ -64,7 +64,7 @@ class SingleCommandScope final : public TransactionScope {
  private:
   void Run() {
     command_->Start(&dispatcher().environment(), command_->session, [this](std::string reply) {
-      IsError(reply) ? attempt().Abort(std::move(reply)) : attempt().Commit(std::move(reply));
+      IsError(reply) ? attempt().RollBack(std::move(reply)) : attempt().Commit(std::move(reply));
     });
   }
 

@@ -209,15 +209,18 @@ void AttemptLeader::Abort(std::string reply) {
   ReleaseAndEnd({Response{Outcome::kReply, std::move(reply)}});
 }
 
+void AttemptLeader::RollBack(std::string reply) {
+  if (WaitsForProof(&AttemptLeader::RollBack, &reply)) return;
+  counts_as_run_ = true;
+  Abort(std::move(reply));
+}
+
 // ---- committing ----
 
 void AttemptLeader::Commit(std::string reply) {
   if (WaitsForProof(&AttemptLeader::Commit, &reply)) return;
   const auto is_changed = [](const auto& entry) { return entry.second.changed; };
-  if (std::none_of(held_.begin(), held_.end(), is_changed)) {
-    is_confirmed_ = true;
-    return Abort(std::move(reply));
-  }
+  if (std::none_of(held_.begin(), held_.end(), is_changed)) return RollBack(std::move(reply));
   phase_ = Phase::kPreparing;
   reply_ = std::move(reply);
   anchor_ = ChooseAnchor();
@@ -356,7 +359,7 @@ void AttemptLeader::ReleaseAndEnd(Ending ending) {
 
 void AttemptLeader::Release(SlotId slot, const Held& held) {
   const Step step = StepIn(held, Step::Kind::kRelease);
-  const std::string_view payload = is_confirmed_ ? std::string_view() : kDroppedAttempt;
+  const std::string_view payload = counts_as_run_ ? std::string_view() : kDroppedAttempt;
   if (held.token != 0) return Notify(slot, step, payload);
   router_.Submit(StepRequest(options_.session, slot, step, payload),
                  [self = shared_from_this(), slot](Response response) {

@@ -73,6 +73,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   void SubmitLast(const std::function<void()>& submit) override;
   void Commit(std::string reply) override;
   void Abort(std::string reply) override;
+  void RollBack(std::string reply) override;
   void Restart() override {
     if (phase_ == Phase::kRunning) ReleaseAndEnd({.is_restart = true});
   }
@@ -172,8 +173,8 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   std::optional<std::vector<Submitted>> last_;  ///< set during SubmitLast
   uint64_t spared_renewals_ = 0;                ///< all leases are longer by so many periods
   bool was_renewed_ = false;
-  bool is_confirmed_ = false;  ///< the body has committed, but has changed nothing
-  bool may_read_ = true;       ///< false: only blind writes are left, so a new hold needs no read quorum
+  bool counts_as_run_ = false;  ///< see RollBack
+  bool may_read_ = true;        ///< false: only blind writes are left, so a new hold needs no read quorum
 
   bool takes_guesses_ = false;
   PendingQueue bundle_;  ///< real steps that wait for each other, while the body goes on with guesses

@@ -44,6 +44,7 @@ class TracedAttempt final : public replication::Attempt {
     real_.Commit(std::move(reply));
   }
   void Abort(std::string reply) override { real_.Abort(std::move(reply)); }
+  void RollBack(std::string reply) override { real_.RollBack(std::move(reply)); }
   void Restart() override { real_.Restart(); }
   void RefuseWaiters(std::string error) override { real_.RefuseWaiters(std::move(error)); }
   std::vector<SlotId> ChangedSlots() const override { return real_.ChangedSlots(); }
