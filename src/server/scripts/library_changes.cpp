@@ -79,7 +79,8 @@ Status LibraryChanges::Restore(commands::Args args) {
     if (Status s = next.Add(repeated != nullptr ? repeated : library, false); !s.ok()) return s;
   }
   libraries_ = std::move(next);
-  has_flushed_ = has_flushed_ || has_policy("flush");
+  // A newcomer refuses deletions, because they would erase the libraries of the cluster that admits it.
+  if (has_policy("flush") && !registry_.is_of_newcomer()) has_flushed_ = true;
   return Status::Ok();
 }
 

@@ -59,6 +59,7 @@ class ScriptRegistry {
   void StoreLibraries(const LibrarySet& next, uint64_t now_ms, Done done);
   /// Also removes the libraries that this node has not heard of.
   void ReplaceLibraries(const LibrarySet& next, Done done);
+  bool is_of_newcomer() const { return node_.View()->awaits_meeting; }
   /// Whether another node has just given the library this source, or has just deleted it (nullopt). Cluster
   /// clients send each change to every node, and expect all of them to accept it.
   bool RepeatsPeerChange(std::string_view name, std::optional<std::string_view> source,
