@@ -29,6 +29,7 @@ Backups::~Backups() {
 
 void Backups::Tick() {
   timer_ = worker_.loop().After(kBackupTickUs, [this] { Tick(); });
+  ReportIfServing();
   if (is_busy_ || !IsDue()) return;
   // After a pause, this node may not know yet that another one has taken over.
   is_busy_ = true;
@@ -85,7 +86,15 @@ void Backups::OnEnded(const Result<FileExporter::Written>& result) {
   } else {
     worker_.log().Warning("backup: failed: {}", record.error);
   }
-  worker_.node().AwaitCatalog([this, record](const Status&) { Report(record); });
+  unreported_ = std::move(record);
+  ReportIfServing();
+}
+
+// A node that is cut off cannot know whether another one has taken over, so it waits with its report.
+void Backups::ReportIfServing() {
+  if (!unreported_ || !IsServing(*worker_.node().View())) return;
+  worker_.node().AwaitCatalog([this, record = *unreported_](const Status&) { Report(record); });
+  unreported_.reset();
 }
 
 // Another node takes over if this one is paused or cut off. The record then belongs to that later attempt.

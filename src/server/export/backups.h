@@ -1,5 +1,7 @@
 #pragma once
 
+#include <optional>
+
 #include "server/export/file_exporter.h"
 #include "server/health/backup_record.h"
 #include "server/worker/worker.h"
@@ -22,12 +24,14 @@ class Backups {
   void Claim();
   void OnClaimed(const BackupRecord& claim, const Status& status);
   void OnEnded(const Result<FileExporter::Written>& result);
+  void ReportIfServing();
   void Report(const BackupRecord& record);
 
   Worker& worker_;
   runtime::TimerId timer_ = runtime::kNoTimer;
   bool is_busy_ = false;
   BackupRecord claim_;
+  std::optional<BackupRecord> unreported_;  ///< the result of claim_
   FileExporter exporter_;
 };
 
