@@ -298,6 +298,12 @@ TEST(WaitTest, AsksAboutEarlierSlotsOnlyIfTheirCountIsTooLow) {
   };
   for (size_t i = 0; i < kKeys; ++i) client.Ask("set key" + std::to_string(i) + " 1");
   EXPECT_EQ(client.Ask("wait 1 0"), "1");
+  server.threads[0]->Call([&] { node.awaited.clear(); });
+  client.Ask("multi");
+  client.Ask("wait 2 0");
+  client.Ask("exec");
+  server.threads[0]->Call([&] { EXPECT_EQ(node.awaited.size(), kKeys); });
+  EXPECT_EQ(client.Ask("wait 1 0"), "1");
   client.Ask("set foo 1");
   EXPECT_EQ(client.Ask("wait 1 0"), "1");
   server.threads[0]->Call([&] { EXPECT_EQ(node.awaited, std::vector{SlotOf("foo")}); });

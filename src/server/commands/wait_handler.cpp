@@ -55,7 +55,10 @@ class CopyWait : public std::enable_shared_from_this<CopyWait> {
 
   /// Replies with the present count.
   void CountNow() {
-    Ask(written_, 0, 1, [this](uint64_t copies) { Answer(CopiesReply(WithCounted(copies), on_disk_)); });
+    const bool recounts = counted_.copies < wanted_;
+    Ask(recounts ? written_ | counted_.slots : written_, 0, 1, [this, recounts](uint64_t copies) {
+      Answer(CopiesReply(recounts ? copies : WithCounted(copies), on_disk_));
+    });
   }
 
   /// Called on CLIENT UNBLOCK or when the client disconnects.
