@@ -31,6 +31,28 @@ TEST(NewcomerTest, NodeThatReachesNoMemberServesNoClientAndJoinsLater) {
   EXPECT_EQ(nodes.Run(0, {"GET", "key"}), "ours");
 }
 
+// Tools copy the cluster's functions to a node before it joins.
+TEST(NewcomerTest, RestoreWithFlushOnANewcomerSparesTheLibrariesOfItsCluster) {
+  const auto library = [](const std::string& name) {
+    return "#!lua name=" + name + "\nredis.register_function('" + name + "', function() return 1 end)";
+  };
+  Processes nodes(2, kSettings, {.started = 1});
+  ASSERT_TRUE(nodes.WaitUntilServing());
+  ASSERT_EQ(nodes.Run(0, {"SET", "key", "theirs"}), "OK");
+  ASSERT_EQ(nodes.Run(0, {"FUNCTION", "LOAD", library("copied")}), "copied");
+  const std::string dump = nodes.Run(0, {"FUNCTION", "DUMP"});
+  ASSERT_EQ(nodes.Run(0, {"FUNCTION", "LOAD", library("later")}), "later");
+  nodes.Crash(0);
+  nodes.Start(1);
+  ASSERT_TRUE(Eventually([&] { return nodes.Run(1, {"GET", "key"}).starts_with(kAwaitsMeeting); }));
+  EXPECT_EQ(nodes.Run(1, {"FUNCTION", "RESTORE", dump, "FLUSH"}), "OK");
+  nodes.Start(0);
+  for (const size_t node : {1, 0}) {
+    for (const char* function : {"copied", "later"})
+      EXPECT_TRUE(Eventually([&] { return nodes.Run(node, {"FCALL", function, "0"}) == "1"; })) << function;
+  }
+}
+
 // Regression: the newcomer held data, so the cluster refused it.
 TEST(NewcomerTest, NodeKnownOnlyToALostMemberIsAcceptedWithItsData) {
   Processes nodes(3, kSettings, {.started = 2});
