@@ -153,6 +153,18 @@ TEST(FollowTest, KeepsKeysUnlessASnapshotArrives) {
   }
 }
 
+TEST(FollowTest, WaitsForASilentSourceAsLongAsItIsTold) {
+  Rig rig;
+  rig.world.settings.silence_us_max = 600'000'000;
+  rig.Settle();
+  rig.world.now_us += 500'000'000;
+  rig.link->Tick();
+  EXPECT_EQ(rig.link->status().error, "");
+  rig.world.now_us += 100'000'000;
+  rig.link->Tick();
+  EXPECT_EQ(rig.link->status().error, "the source is silent");
+}
+
 /// Makes the source send a snapshot of Valkey with these entries, and nothing after it.
 void OfferSnapshot(const std::string& entries, Rig* rig) {
   const std::string file = "VALKEY080" + entries + "\xff" + std::string(8, '\0');

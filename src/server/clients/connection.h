@@ -86,8 +86,7 @@ class ClientConnection final : public runtime::StreamHandler {
   void SendPart(std::string bytes);
   void KeepSocketUntilExit() { stream_->KeepSocketUntilExit(); }
   bool has_unsent_output() const { return stream_->queued_bytes() > 0; }
-  /// About when the client last took some output.
-  uint64_t last_sent_us() const { return last_sent_us_; }
+  uint64_t sent_bytes() const { return stream_->sent_bytes(); }
   /// Calls the listener whenever output that had to wait has left.
   void SetDrainListener(std::function<void()> listener) { drain_listener_ = std::move(listener); }
   /// Sends a message that is not a reply. It follows the replies that are pending now, unless the client is
@@ -117,7 +116,7 @@ class ClientConnection final : public runtime::StreamHandler {
   /// The number of commands in flight. The object must stay alive until this is zero.
   size_t in_flight() const { return window_.in_flight(); }
 
-  /// Resumes the command that has waited for the end of CLIENT PAUSE, or for a starting node to catch up.
+  /// Resumes the command that has waited for the end of CLIENT PAUSE, or for the node to catch up.
   void ResumePostponed();
   bool is_postponed() const { return postponed_.size() > 0; }
   /// For INFO's blocked_clients: in BLPOP and the like, in WAIT, or until CLIENT PAUSE is over.

@@ -238,6 +238,7 @@ struct Config {
   std::string masteruser;
   std::string masterauth;
   bool replica_read_only = true;
+  uint64_t repl_timeout_s = 60;  ///< also for the reader of an export
 
   // Storage.
   AppendFsync appendfsync = AppendFsync::kEverySecond;

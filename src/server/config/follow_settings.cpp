@@ -38,6 +38,7 @@ std::vector<Setting> FollowSettings() {
       Text("masteruser", &Config::masteruser, Setting::kSecret),
       Text("masterauth", &Config::masterauth, Setting::kSecret),
       read_only,
+      Number("repl-timeout", &Config::repl_timeout_s, 1, INT32_MAX),
   };
 }
 

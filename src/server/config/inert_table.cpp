@@ -129,7 +129,6 @@ constexpr Inert kInert[] = {
     {"repl-disable-tcp-nodelay", kYesNo, "no", kNoReplicaOf},
     {"repl-backlog-size", Memory(1, 16384), "1048576", "backlog-size is the setting here"},
     {"repl-backlog-ttl", Integer(0, INT64_MAX), "3600", kNoReplicaOf},
-    {"repl-timeout", Integer(1, kIntMax), "60", kNoReplicaOf},
     {"min-replicas-to-write", Integer(0, kIntMax), "0", "write-quorum is the setting here",
      "min-slaves-to-write"},
     {"min-replicas-max-lag", Integer(0, kIntMax), "10", "write-quorum is the setting here",

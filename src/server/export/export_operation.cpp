@@ -1,13 +1,9 @@
 #include "server/export/export_operation.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace orrery::server {
 namespace {
-
-// The default of Redis's repl-timeout.
-constexpr uint64_t kStalledReaderUsMax = 60'000'000;
 
 ClusterExport::Contents ContentsFor(const Session& session, const Config& config) {
   return {config.export_format, session.sync.wants_keys, session.sync.wants_functions, session.read_quorum,
@@ -30,7 +26,6 @@ void ExportOperation::Start() {
     end_mark_ = scripting::Sha1Hex(client_.address() + " " + std::to_string(worker().loop().MonotonicUs()));
     client_.SendPart("$EOF:" + end_mark_ + "\r\n");
   }
-  drained_us_ = worker().loop().MonotonicUs();
   client_.SetDrainListener([self = weak_from_this(), this] {
     if (!self.expired()) ContinueSoon();
   });
@@ -39,13 +34,11 @@ void ExportOperation::Start() {
 
 void ExportOperation::Continue() {
   if (client_.closed()) return Fail("the connection was closed");
-  const uint64_t now_us = worker().loop().MonotonicUs();
-  if (client_.has_unsent_output()) {
-    if (now_us > std::max(drained_us_, client_.last_sent_us()) + kStalledReaderUsMax)
-      Fail("the client has stopped reading");
-    return;
+  if (stalled_ticks_ > worker().config().repl_timeout_s) {
+    client_.Close();
+    return Fail("the client has stopped reading");
   }
-  drained_us_ = now_us;
+  if (client_.has_unsent_output()) return;
   is_spool_complete_ ? SendSpooled() : Produce();
 }
 
@@ -70,8 +63,11 @@ void ExportOperation::SendSpooled() {
   ContinueSoon();
 }
 
-// Empty lines keep the client waiting for the length.
+// Ticks are counted instead of time, so that a pause of this node is not blamed on the client.
 void ExportOperation::OnTick() {
+  const bool has_sent = std::exchange(sent_at_tick_, client_.sent_bytes()) != client_.sent_bytes();
+  stalled_ticks_ = has_sent || !client_.has_unsent_output() ? 0 : stalled_ticks_ + 1;
+  // Empty lines keep the client waiting for the length.
   if (is_spooling()) client_.SendPart("\n");
 }
 

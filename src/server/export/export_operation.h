@@ -37,7 +37,8 @@ class ExportOperation final : public ClusterExport {
   std::string end_mark_;
   SpoolFile spool_;
   bool is_spool_complete_ = false;
-  uint64_t drained_us_ = 0;  ///< when the client last had taken all of its output
+  uint64_t sent_at_tick_ = 0;
+  uint64_t stalled_ticks_ = 0;  ///< in a row; a tick is a second
 };
 
 }  // namespace orrery::server

@@ -35,6 +35,7 @@ struct LinkSettings {
   uint16_t own_port = 0;
   uint32_t databases = 16;
   bool spares_own_writes = false;  ///< as the current order says
+  uint64_t silence_us_max = 60'000'000;
 };
 
 /// All that the code in this folder needs from the outside. Used on one loop. Callbacks run exactly once,

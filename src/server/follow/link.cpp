@@ -13,8 +13,6 @@ constexpr uint64_t kResyncUs = 3'000'000;
 // Each try costs the source a snapshot, and a key may stay at the wrong master for long.
 constexpr uint64_t kReshardingWaitUsMax = 120'000'000;
 constexpr uint64_t kAcknowledgeUs = 1'000'000;
-// The default of Redis's repl-timeout.
-constexpr uint64_t kSilenceUsMax = 60'000'000;
 // Valkey sends fields that expire only to a replica that can read the snapshots of this version.
 constexpr char kValkeyVersion[] = "9.0.0";
 // A Valkey master fails CLUSTER SETSLOT unless its replicas of later versions confirm it within two seconds.
@@ -66,7 +64,7 @@ void Link::Tick() {
   if (applier_) applier_->Tick();
   Advance();
   if (!HasRoom()) heard_us_ = now_us;
-  if (wire_ && now_us >= heard_us_ + kSilenceUsMax) OnBroken("the source is silent");
+  if (wire_ && now_us >= heard_us_ + environment_.Settings().silence_us_max) OnBroken("the source is silent");
   if (phase_ == Phase::kDisconnected && now_us >= connect_at_us_ && !status_.source.host.empty()) Connect();
   Acknowledge(now_us >= acknowledged_us_ + kAcknowledgeUs);
 }

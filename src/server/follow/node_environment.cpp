@@ -48,8 +48,11 @@ class NodeEnvironment final : public follow::Environment {
 
   follow::LinkSettings Settings() const override {
     const Config& config = context_.config();
-    follow::LinkSettings settings{
-        {}, context_.server().port, config.databases, following_.order().spares_own_writes};
+    follow::LinkSettings settings{{},
+                                  context_.server().port,
+                                  config.databases,
+                                  following_.order().spares_own_writes,
+                                  config.repl_timeout_s * 1'000'000};
     if (config.masterauth.empty()) return settings;
     settings.auth = {"AUTH", config.masterauth};
     if (!config.masteruser.empty()) settings.auth.insert(settings.auth.begin() + 1, config.masteruser);
