@@ -214,6 +214,21 @@ TEST(ClientPauseTest, OfWritesLetsReadsThroughAndIsEndedByUnpause) {
   EXPECT_EQ(writer.Reply(), "v");
 }
 
+TEST(ClientPauseTest, OfWritesDoesNotCountTheWaitForTheCatalog) {
+  TestServer server("", 1);
+  TestClient client(server.port());
+  TestClient half_closed(server.port());
+  EXPECT_EQ(client.Ask("client pause 600000 write"), "OK");
+  // Holds the loop, so that the command and the end of its input arrive together.
+  server.threads[0]->Call([&] {
+    half_closed.Send(TestClient::Encode("config set maxclients 77") +
+                     TestClient::Encode("config set maxclients 78"));
+    half_closed.EndInput();
+  });
+  EXPECT_EQ(half_closed.Reply(), "OK");
+  EXPECT_EQ(half_closed.Reply(), "OK");
+}
+
 TEST(ClientPauseTest, OfWritesHoldsWhatMayWriteInRedis) {
   TestServer server("", 1);
   TestClient client(server.port());

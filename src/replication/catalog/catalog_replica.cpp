@@ -129,7 +129,10 @@ void CatalogReplica::OnPush(NodeId from, Decoder* in) {
     announced_[from] = std::nullopt;
     return;
   }
-  if (entries.empty()) Announce(from);
+  if (entries.empty()) {
+    Announce(from);
+    return hooks_.send(from, Message(Kind::kAck, id));
+  }
   if (ORRERY_MUTATION("catalog-acknowledged-before-visible")) hooks_.send(from, Message(Kind::kAck, id));
   Accept(entries, [this, from, id](const Status& status) {
     if (status.ok()) hooks_.send(from, Message(Kind::kAck, id));

@@ -276,6 +276,8 @@ CatalogReplica::Hooks ClusterControl::CatalogHooks() {
 }
 
 void ClusterControl::ChangeCatalog(std::vector<CatalogChange> changes, CatalogReplica::Done done) {
+  // Such a node ignores the answers of its peers, so it would only wait.
+  if (changes.empty() && roster_.has_disk_failed()) return done(Status::IoError("the disk has failed"));
   // `redis-cli --cluster add-node` copies the cluster's functions to a newcomer before they meet.
   const auto is_put = [](const CatalogChange& change) { return change.kind == CatalogChange::Kind::kPut; };
   if (view_->awaits_meeting && view_->is_compared && std::all_of(changes.begin(), changes.end(), is_put)) {

@@ -76,7 +76,8 @@ void ClientConnection::ResetSession() {
 }
 
 bool ClientConnection::is_paused() const {
-  return is_postponed() && list_.pause().holds_back(context_.loop().MonotonicUs());
+  return is_postponed() && session_.catalog_wait != CatalogWait::kRunning &&
+         list_.pause().holds_back(context_.loop().MonotonicUs());
 }
 
 std::string ClientConnection::Flags() const {

@@ -159,6 +159,7 @@ bool ClientConnection::Offer(const ClientCommand& command) {
   last_command_ = &command.entry;
   const CheckResult result = host_.Check(command, &error);
   if (result == CheckResult::kWait) return false;
+  session_.catalog_wait = CatalogWait::kNone;
   if (result == CheckResult::kRefused) {
     Reject(&command.entry, error);
   } else if (result == CheckResult::kQueued) {

@@ -6,9 +6,11 @@
 
 namespace orrery::server {
 
-bool CatalogCatchUp::Admits(uint64_t client_id) {
-  if (std::exchange(resumed_, 0) == client_id) return true;
-  if (!in_round_.contains(client_id)) in_next_round_.insert(client_id);
+bool CatalogCatchUp::Admits(ClientConnection* client) {
+  CatalogWait& wait = client->session().catalog_wait;
+  if (wait != CatalogWait::kNone) return wait == CatalogWait::kOver;
+  wait = CatalogWait::kRunning;
+  in_next_round_.push_back(client->id());
   BeginRound();
   return false;
 }
@@ -22,10 +24,11 @@ void CatalogCatchUp::BeginRound() {
 
 void CatalogCatchUp::EndRound() {
   for (const uint64_t id : std::exchange(in_round_, {})) {
-    resumed_ = id;
-    if (ClientConnection* client = clients_.Find(id)) client->ResumePostponed();
+    ClientConnection* client = clients_.Find(id);
+    if (client == nullptr) continue;
+    client->session().catalog_wait = CatalogWait::kOver;
+    client->ResumePostponed();
   }
-  resumed_ = 0;
   BeginRound();
 }
 

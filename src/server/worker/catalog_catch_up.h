@@ -1,7 +1,7 @@
 #pragma once
 
 #include <cstdint>
-#include <set>
+#include <vector>
 
 #include "server/clients/client_list.h"
 #include "server/ports/node_access.h"
@@ -15,7 +15,7 @@ class CatalogCatchUp {
   CatalogCatchUp(NodeAccess* node, ClientList* clients) : node_(*node), clients_(*clients) {}
 
   /// Whether the client's next command may run. If not, it is resumed after a round that begins later.
-  bool Admits(uint64_t client_id);
+  bool Admits(ClientConnection* client);
 
  private:
   void BeginRound();
@@ -23,8 +23,7 @@ class CatalogCatchUp {
 
   NodeAccess& node_;
   ClientList& clients_;
-  std::set<uint64_t> in_round_, in_next_round_;  ///< ids of clients
-  uint64_t resumed_ = 0;                         ///< the client that EndRound is resuming
+  std::vector<uint64_t> in_round_, in_next_round_;  ///< ids of clients
 };
 
 }  // namespace orrery::server

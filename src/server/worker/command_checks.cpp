@@ -113,13 +113,12 @@ bool PlansFromCatalog(const Candidate&, const CommandEntry& entry, commands::Arg
   return entry.Has(commands::kPlansFromCatalog);
 }
 
-// A node that was paused may lack the change that this command is meant to undo. A starting node catches up
-// anyway before it makes a change.
+// A node that was paused or down may lack the change that this command is meant to undo.
 CheckResult AwaitCatalog(const Candidate& c) {
   if (c.entry.handler == nullptr || c.is_queued()) return kRun;
   if (!c.AnyStatement(PlansFromCatalog) || ORRERY_MUTATION("changes-planned-from-an-old-catalog"))
     return kRun;
-  return WaitIf(!c.worker.is_starting() && !c.worker.catalog_catch_up().Admits(c.client.id()));
+  return WaitIf(!c.worker.catalog_catch_up().Admits(&c.client));
 }
 
 CheckResult AwaitBus(const Candidate& c) {
