@@ -253,6 +253,15 @@ TEST(ScanTest, PagesOfOlderNodesEndToo) {
   }
 }
 
+TEST(ScanTest, CountingASlotTakesOneRequest) {
+  FakeCluster cluster;
+  for (int i = 0; i < 5000; ++i) cluster.Run({"set", "{t}" + std::to_string(i), "v"});
+  size_t requests = 0;
+  cluster.on_run = [&](const replication::Request&) { ++requests; };
+  EXPECT_EQ(cluster.Run({"cluster", "countkeysinslot", std::to_string(SlotOf("{t}"))}), ":5000\r\n");
+  EXPECT_EQ(requests, 1U);
+}
+
 TEST(ScanTest, FiltersByPatternAndType) {
   FakeCluster cluster;
   for (int i = 0; i < 300; ++i) cluster.Run({"set", "key" + std::to_string(i), "v"});

@@ -160,9 +160,17 @@ void BuildScan(const ScanQuery& query, Request* request) {
     request->args.Append("TYPE");
     request->args.Append(*query.type);
   }
+  if (query.accepts_total) {
+    request->args.Append("ACCEPT");
+    request->args.Append("TOTAL");
+  }
 }
 
 std::optional<ScanPage> ParseScanReply(std::string_view reply) {
+  if (reply.starts_with(':')) {
+    const auto total = NumberOf(reply);
+    return total ? std::optional(ScanPage{0, *total, *total, {}}) : std::nullopt;
+  }
   ElementWalker walker(reply);
   if (!walker.is_aggregate() || walker.count() != 3) return std::nullopt;
   const auto next_order = NumberOf(walker.Next());

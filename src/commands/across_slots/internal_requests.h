@@ -69,12 +69,14 @@ struct ScanQuery {
   uint64_t count = 10;              ///< roughly how many keys to examine
   std::string pattern = "*";        ///< "*" skips matching
   std::optional<std::string> type;  ///< nullopt matches every type
+  /// The slot may reply with the number of all its keys instead of a page. That includes expired ones.
+  bool accepts_total = false;
 };
 struct ScanPage {
   uint64_t next_order = 0;  ///< 0 at the end of the slot
   uint64_t examined = 0;    ///< includes keys that did not match
   uint64_t count = 0;
-  std::string_view keys;  ///< `count` bulk strings; points into the parsed reply
+  std::string_view keys;  ///< `count` bulk strings, or none for a total; points into the parsed reply
 };
 
 void BuildScan(const ScanQuery& query, replication::Request* request);

@@ -110,7 +110,7 @@ void MatchKeys(ClusterCall& call) {
                      });
 }
 
-// DBSIZE adds up the coordinators' counts, and scans the slots that have no count.
+// DBSIZE adds up the counts of a survey, and asks the slots that have none there.
 void DbSize(ClusterCall& call) {
   ClusterAccess& cluster = call.environment->cluster;
   const SurveyQuery survey_query = VisibleSurveyOf(call.session, cluster);

@@ -76,6 +76,7 @@ void WalkOperation::Ask(SlotId slot, uint64_t order) {
   replication::Request request = NewRequest(slot);
   ScanQuery query = plan_.query;
   query.order = order;
+  query.accepts_total = plan_.answer == Answer::kCount && order == 0;
   BuildScan(query, &request);
   Submit(std::move(request),
          [this, slot](replication::Response response) { OnPage(slot, TakeReply(std::move(response))); });

@@ -42,7 +42,8 @@ class SlotFanOperation : public Operation {
   std::string error_;
 };
 
-/// Scans its slots page by page, and replies with the keys (KEYS) or their number (DBSIZE).
+/// Scans its slots page by page, and replies with the keys (KEYS) or their number (DBSIZE). Most slots can
+/// tell their number at once.
 class WalkOperation final : public SlotFanOperation {
  public:
   enum class Answer : uint8_t { kKeys, kCount };

@@ -13,6 +13,7 @@
 #include "orrery/commands/databases.h"
 #include "orrery/rdb/writer.h"
 #include "orrery/storage/row_key.h"
+#include "orrery/types/derived_index.h"
 #include "orrery/types/expiry.h"
 #include "orrery/types/string_type.h"
 
@@ -93,6 +94,10 @@ void ScanSlot(CommandContext& context) {
   for (size_t i = 3; i + 1 < context.argc(); i += 2) {
     if (Is(context.arg(i), "match")) filter.pattern = context.arg(i + 1);
     if (Is(context.arg(i), "type")) filter.type = context.arg(i + 1);
+    // A transaction's own changes are not in the counts.
+    if (Is(context.arg(i), "accept") && !context.transaction.changed())
+      return context.reply.Integer(
+          static_cast<int64_t>(types::CountKeys(&context.transaction, context.db()).keys));
   }
   KeyPage page = WalkKeys(&context.transaction, context.db(), static_cast<uint64_t>(*order),
                           static_cast<uint64_t>(*count));

@@ -6,7 +6,8 @@ namespace orrery::commands {
 
 // The handlers of the internal requests that do not belong to one family of commands.
 
-/// orrery.scan order count [MATCH pattern] [TYPE type]: [next order or 0, keys looked at, [key...]].
+/// orrery.scan order count [MATCH pattern] [TYPE type] [ACCEPT TOTAL]: [next order or 0, keys looked at,
+/// [key...]], or the total.
 void ScanSlot(CommandContext& context);
 /// orrery.export order format: replies with an ExportPage.
 void ExportKeys(CommandContext& context);
