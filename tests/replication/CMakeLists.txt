@@ -35,6 +35,7 @@ orrery_test(replication_test
     slot_loss_test.cpp
     slot_map_test.cpp
     patience_test.cpp
+    peer_time_test.cpp
     pending_parts_test.cpp
     slot_replica_test.cpp
     test_net.cpp

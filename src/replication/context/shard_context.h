@@ -11,6 +11,7 @@
 #include "orrery/replication/cluster_view.h"
 #include "orrery/replication/pending_request.h"
 #include "replication/context/patience.h"
+#include "replication/context/peer_time.h"
 #include "replication/context/rests.h"
 #include "replication/context/shard_environment.h"
 #include "replication/context/shard_options.h"
@@ -36,6 +37,7 @@ struct ShardContext : ShardEnvironment {
   /// Peers with a link. A node is in reach if it has a link and is alive in the view.
   std::set<NodeId> linked;
   Patience patience;
+  PeerTime peer_time;
   Rests rests;
 
   // Written by OwnershipSync.
@@ -111,6 +113,10 @@ struct ShardContext : ShardEnvironment {
   }
   /// The monotonic clock, in milliseconds.
   uint64_t NowMs() const { return clock->MonotonicUs() / 1000; }
+  causality::HybridTime NextHybridTime(uint64_t wall_ms) const {
+    if (ORRERY_MUTATION("writes-stamped-by-a-wrong-clock")) return hybrid->Next(wall_ms);
+    return hybrid->Next(peer_time.Correct(wall_ms, options.max_clock_ahead_ms, *clock));
+  }
   /// The time for the node's own limits.
   uint64_t PatientNowUs() const { return patience.ClockUs(clock->MonotonicUs()); }
   /// The time since the entry node sent the request; 0 for a request of our own clients.

@@ -13,7 +13,7 @@ storage::Transaction::Context NextEventIn(const ShardContext& context, const Slo
   next.slot = slot;
   next.clock = &replica.clock();
   next.dot = {actor, replica.clock().Get(actor) + 1};
-  next.hlc = context.hybrid->Next(now_ms);
+  next.hlc = context.NextHybridTime(now_ms);
   next.now_ms = now_ms;
   next.slot_has_collections = replica.collection_rows() > 0;
   next.observer = context.observer;

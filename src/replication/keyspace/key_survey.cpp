@@ -181,8 +181,8 @@ KeySurvey KeySurveyor::Conclude(const Survey& survey) const {
 
 std::shared_ptr<const RunningFlush> KeySurveyor::BeginFlush(std::optional<uint8_t> db) {
   std::erase_if(flushes_, [](const auto& flush) { return flush.expired(); });
-  auto flush =
-      std::make_shared<const RunningFlush>(RunningFlush{context_.hybrid->Next(context_.clock->WallMs()), db});
+  auto flush = std::make_shared<const RunningFlush>(
+      RunningFlush{context_.NextHybridTime(context_.clock->WallMs()), db});
   flushes_.push_back(flush);
   return flush;
 }

@@ -39,8 +39,10 @@ void Shard::OnFrame(NodeId peer, std::string_view frame) {
   if (failed_ && !links_for_reads_) return;
   context_.work.Add(frame.size());
   FrameReader reader(frame);
-  if (Status s = hybrid_.Observe(reader.time(), context_.clock->WallMs()); !s.ok()) {
-    if (context_.stats.clock_refused++ == 0 && context_.log) context_.log(peer.ToHex() + ": " + s.message());
+  if (Status s = hybrid_.Observe(reader.time(), context_.clock->WallMs()); s.ok()) {
+    context_.peer_time.Note(causality::PhysicalMs(reader.time()), context_.NowMs());
+  } else if (context_.stats.clock_refused++ == 0 && context_.log) {
+    context_.log(peer.ToHex() + ": " + s.message());
   }
   const uint64_t left_ms = WhenLeftMs(peer, reader);
   // Only a message with a large value, which takes long to copy, makes a frame this long.

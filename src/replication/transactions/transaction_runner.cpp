@@ -41,7 +41,7 @@ void TransactionRunner::Run(const SessionOptions& session, FindGrouping find_gro
 // A commit names one client, which CLIENT TRACKING may then spare an invalidation.
 void TransactionRunner::AddToLines(Arrival arrival) {
   WaitingTransaction& transaction = arrival.transaction;
-  transaction.begun = context_.hybrid->Next(context_.clock->WallMs());
+  transaction.begun = context_.NextHybridTime(context_.clock->WallMs());
   if (arrival.find_grouping) transaction.grouping = arrival.find_grouping();
   SortUnique(&transaction.grouping.slots);
   if (transaction.session.tracker.client != 0) transaction.grouping.kind = Grouping::Kind::kAlone;

@@ -118,6 +118,21 @@ TEST_F(TimeScenario, EntryNodeWithAWrongClockShiftsNoExpiry) {
   EXPECT_EQ(Ask({"GET", b_}), "$1\r\n1\r\n");
 }
 
+// Regression: the slot kept the wrong time, so the side with more writes won every conflict for a day.
+TEST_F(TimeScenario, BriefStepOfAClockSpoilsNoLaterConflict) {
+  Skew(home(0), 86'400'000);
+  EXPECT_EQ(Ask({"SET", a_, "stepped"}), "+OK\r\n");
+  Skew(home(0), 0);
+  Isolate({home(0), home(2)});
+  RunFor(kNoticedUs);
+  for (int i = 0; i < 100; ++i) EXPECT_EQ(Await(Send(home(0), {"SET", a_, "old"})), "+OK\r\n");
+  RunFor(1'000'000);
+  EXPECT_EQ(Ask({"SET", a_, "new"}), "+OK\r\n");
+  Isolate({home(0), home(2)}, false);
+  Settle();
+  EXPECT_EQ(Ask({"GET", a_}), "$3\r\nnew\r\n");
+}
+
 TEST_F(TimeScenario, EntryNodeWithAFarOffClockExpiresNothing) {
   ExpireIn(60'000, {a_, b_});
   Skew(entry_, 3'600'000);
