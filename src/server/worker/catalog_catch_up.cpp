@@ -10,7 +10,8 @@ bool CatalogCatchUp::Admits(ClientConnection* client) {
   CatalogWait& wait = client->session().catalog_wait;
   if (wait != CatalogWait::kNone) return wait == CatalogWait::kOver;
   wait = CatalogWait::kRunning;
-  in_next_round_.push_back(client->id());
+  in_round_.erase(client->id());  // left by a command that was refused while it waited
+  in_next_round_.insert(client->id());
   BeginRound();
   return false;
 }
@@ -25,7 +26,7 @@ void CatalogCatchUp::BeginRound() {
 void CatalogCatchUp::EndRound() {
   for (const uint64_t id : std::exchange(in_round_, {})) {
     ClientConnection* client = clients_.Find(id);
-    if (client == nullptr) continue;
+    if (client == nullptr || client->session().catalog_wait != CatalogWait::kRunning) continue;
     client->session().catalog_wait = CatalogWait::kOver;
     client->ResumePostponed();
   }

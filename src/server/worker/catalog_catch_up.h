@@ -1,7 +1,7 @@
 #pragma once
 
 #include <cstdint>
-#include <vector>
+#include <set>
 
 #include "server/clients/client_list.h"
 #include "server/ports/node_access.h"
@@ -23,7 +23,7 @@ class CatalogCatchUp {
 
   NodeAccess& node_;
   ClientList& clients_;
-  std::vector<uint64_t> in_round_, in_next_round_;  ///< ids of clients
+  std::set<uint64_t> in_round_, in_next_round_;  ///< ids of clients
 };
 
 }  // namespace orrery::server
