@@ -8,6 +8,9 @@ namespace {
 class PeerTimeTest : public testing::Test, private runtime::Clock {
  protected:
   uint64_t Corrected(uint64_t wall_ms) const { return peers_.Correct(wall_ms, /*ahead_ms_max=*/100, *this); }
+  void Hear(uint64_t peer_ms, uint64_t accepted_ms_max = UINT64_MAX) {
+    peers_.Note(peer_ms, accepted_ms_max, monotonic_ms_);
+  }
 
   PeerTime peers_;
   uint64_t monotonic_ms_ = 0;
@@ -22,17 +25,23 @@ TEST_F(PeerTimeTest, ALoneNodeTrustsItsClock) {
 }
 
 TEST_F(PeerTimeTest, TheTimeOfThePeersGoesOnWhileTheyAreSilent) {
-  peers_.Note(1000, monotonic_ms_);
+  Hear(1000);
   monotonic_ms_ = 500;
   EXPECT_EQ(Corrected(1600), 1600U);
   EXPECT_EQ(Corrected(1601), 1500U);
 }
 
 TEST_F(PeerTimeTest, OnePeerThatAgreesIsEnough) {
-  peers_.Note(1000, monotonic_ms_);
-  peers_.Note(9000, monotonic_ms_);
-  peers_.Note(1000, monotonic_ms_);
+  Hear(1000);
+  Hear(9000);
+  Hear(1000);
   EXPECT_EQ(Corrected(9050), 9050U);
+}
+
+TEST_F(PeerTimeTest, ASharedErrorIsForgottenAfterItsCorrection) {
+  Hear(9000);
+  Hear(1000, /*accepted_ms_max=*/1100);
+  EXPECT_EQ(Corrected(9000), 1000U);
 }
 
 }  // namespace

@@ -14,14 +14,16 @@ namespace orrery::replication {
 /// together.
 class PeerTime {
  public:
-  /// Takes the time of a frame that the hybrid clock has accepted.
-  void Note(uint64_t peer_ms, uint64_t monotonic_ms) {
-    if (peer_ms < PeersAt(monotonic_ms)) return;
+  /// Takes the time of a frame that the hybrid clock has accepted. An earlier estimate beyond
+  /// `accepted_ms_max` goes, because it dates from a time when our clock shared a peer's error.
+  void Note(uint64_t peer_ms, uint64_t accepted_ms_max, uint64_t monotonic_ms) {
+    const uint64_t estimate_ms = PeersAt(monotonic_ms);
+    if (peer_ms < estimate_ms && estimate_ms <= accepted_ms_max) return;
     peer_ms_ = peer_ms;
     noted_at_ms_ = monotonic_ms;
   }
 
-  /// Returns wall_ms, unless it is more than ahead_ms_max ahead of every peer that was ever heard.
+  /// Returns wall_ms, unless it is more than ahead_ms_max ahead of all peers.
   uint64_t Correct(uint64_t wall_ms, uint64_t ahead_ms_max, const runtime::Clock& clock) const {
     if (peer_ms_ == 0 || wall_ms <= peer_ms_ + ahead_ms_max) return wall_ms;  // spares reading the clock
     const uint64_t peers_now_ms = PeersAt(clock.MonotonicUs() / 1000);

@@ -114,7 +114,8 @@ struct ShardContext : ShardEnvironment {
   /// The monotonic clock, in milliseconds.
   uint64_t NowMs() const { return clock->MonotonicUs() / 1000; }
   causality::HybridTime NextHybridTime(uint64_t wall_ms) const {
-    if (ORRERY_MUTATION("writes-stamped-by-a-wrong-clock")) return hybrid->Next(wall_ms);
+    if (view->members.size() == 1 || ORRERY_MUTATION("writes-stamped-by-a-wrong-clock"))
+      return hybrid->Next(wall_ms);
     return hybrid->Next(peer_time.Correct(wall_ms, options.max_clock_ahead_ms, *clock));
   }
   /// The time for the node's own limits.

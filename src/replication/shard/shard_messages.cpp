@@ -39,8 +39,10 @@ void Shard::OnFrame(NodeId peer, std::string_view frame) {
   if (failed_ && !links_for_reads_) return;
   context_.work.Add(frame.size());
   FrameReader reader(frame);
-  if (Status s = hybrid_.Observe(reader.time(), context_.clock->WallMs()); s.ok()) {
-    context_.peer_time.Note(causality::PhysicalMs(reader.time()), context_.NowMs());
+  const uint64_t wall_ms = context_.clock->WallMs();
+  if (Status s = hybrid_.Observe(reader.time(), wall_ms); s.ok()) {
+    context_.peer_time.Note(causality::PhysicalMs(reader.time()),
+                            wall_ms + context_.options.max_clock_ahead_ms, context_.NowMs());
   } else if (context_.stats.clock_refused++ == 0 && context_.log) {
     context_.log(peer.ToHex() + ": " + s.message());
   }
