@@ -18,7 +18,7 @@ bool CatalogCatchUp::Admits(ClientConnection* client) {
 
 // A round that fails changes nothing: the command then gets that error from its own change, if it makes one.
 void CatalogCatchUp::BeginRound() {
-  if (!in_round_.empty() || in_next_round_.empty()) return;
+  if (in_next_round_.empty() || std::exchange(has_round_, true)) return;
   in_round_.swap(in_next_round_);
   node_.AwaitCatalog([this](const Status&) { EndRound(); });
 }
@@ -30,6 +30,7 @@ void CatalogCatchUp::EndRound() {
     client->session().catalog_wait = CatalogWait::kOver;
     client->ResumePostponed();
   }
+  has_round_ = false;
   BeginRound();
 }
 

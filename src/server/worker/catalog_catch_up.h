@@ -24,6 +24,7 @@ class CatalogCatchUp {
   NodeAccess& node_;
   ClientList& clients_;
   std::set<uint64_t> in_round_, in_next_round_;  ///< ids of clients
+  bool has_round_ = false;
 };
 
 }  // namespace orrery::server
