@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -42,6 +43,8 @@ class VictimFinder final : public replication::VictimSource {
   types::Chance chance_{1};
   KeyUsage usage_;
   std::vector<std::string> next_;  ///< by slot: where its next sample begins; empty: at its start
+  /// For volatile-ttl: where the samples of a slot begin if its earliest deadlines are all of hash fields.
+  std::map<SlotId, std::string> first_;
 };
 
 }  // namespace orrery::commands

@@ -71,6 +71,8 @@ struct NodeFill {
   std::atomic<uint64_t> reports = 0;
   std::atomic<uint64_t> reported_traffic = 0;
   std::atomic<bool> reported_stuck = false;
+  /// Only the first loop clears it, just before it reports again. So a fall is always reported last.
+  std::atomic<bool> reported_nearly_full = false;
 };
 
 }  // namespace orrery::replication

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "commands/handlers/keys/eviction.h"
+#include "orrery/base/marks.h"
 #include "orrery/storage/logical_bytes.h"
 #include "orrery/storage/row_key.h"
 
@@ -40,14 +41,16 @@ std::string WalkAllKeys(const storage::RowStore& store, SlotId slot, std::string
 template <typename Visit>
 std::string WalkVolatileKeys(const storage::RowStore& store, SlotId slot, const std::string& from,
                              size_t count, const Visit& visit) {
+  size_t others_left = 256;  // entries of hash fields and chunks
   for (auto cursor = store.Scan(storage::Table::kExpiry, storage::SlotPrefix(slot), from); cursor->Valid();
-       cursor->Next(), --count) {
-    if (count == 0) return std::string(cursor->key());
+       cursor->Next()) {
+    if (count == 0 || others_left == 0) return std::string(cursor->key());
     const auto entry = storage::ParseExpiryKey(cursor->key());
     const auto parts = entry ? storage::SplitRowKey(entry->row_key) : std::nullopt;
-    // Other entries belong to hash fields and chunks.
-    if (parts && (parts->tag == storage::RowTag::kString || parts->tag == storage::RowTag::kHead))
-      visit(Victim{.slot = slot, .key_prefix = std::string(parts->key_prefix)}, entry->deadline_ms);
+    const bool is_key =
+        parts && (parts->tag == storage::RowTag::kString || parts->tag == storage::RowTag::kHead);
+    if (is_key) visit(Victim{.slot = slot, .key_prefix = std::string(parts->key_prefix)}, entry->deadline_ms);
+    --(is_key ? count : others_left);
   }
   return {};
 }
@@ -72,9 +75,15 @@ void VictimFinder::Sample(storage::Transaction* transaction, size_t count, std::
   const storage::RowStore& store = transaction->store_before();
   std::string& next = next_[slot];
   // The earliest deadlines come first, so only a second visit in a row goes on.
-  if (policy().order == Order::kTtl && (victims->empty() || victims->back().slot != slot)) next.clear();
+  const bool begins_again =
+      policy().order == Order::kTtl && (victims->empty() || victims->back().slot != slot);
+  if (begins_again) next = first_.contains(slot) ? first_[slot] : "";
   next = policy().is_volatile ? WalkVolatileKeys(store, slot, next, count, add)
                               : WalkAllKeys(store, slot, std::move(next), count, add);
+  if (begins_again && victims->size() == first && !ORRERY_MUTATION("field-deadlines-hide-victims")) {
+    first_.erase(slot);
+    if (!next.empty()) first_[slot] = next;
+  }
   for (size_t i = first; i < victims->size(); ++i) Rank(transaction, &(*victims)[i]);
 }
 

@@ -92,28 +92,49 @@ void Evictor::Learn(NodeId node, const FillMessage& fill) {
   const auto [entry, is_new] = homes_.try_emplace(node);
   if (is_new) survey_until_us_ = 0;
   Home& home = entry->second;
-  const uint64_t growth = is_new ? 0 : fill.grown - std::min(fill.grown, home.fill.grown);
+  // Under another limit, the home may have grown for long without a report.
+  const bool is_comparable =
+      !is_new && (fill.limit == home.fill.limit || ORRERY_MUTATION("growth-under-an-old-limit-is-owed"));
+  const uint64_t growth = is_comparable ? fill.grown - std::min(fill.grown, home.fill.grown) : 0;
   home.fill = fill;
+  home.has_reported = true;
   home.growth += growth;
   home.least_excess = std::min(home.least_excess, fill.excess());
-  if (fill.excess() > 0 && growth > 0 && is_on()) SurveyIfStale();
-  // If the home is well above its limit, some other coordinator does not do its part.
-  const double urgency = fill.excess() > fill.limit / 32 ? 2 : 1;
-  const double debt_max =
-      fill.excess() == 0 ? 0 : std::max(static_cast<double>(fill.excess()), home.KeyBytes());
-  const double new_debt = urgency * home.share * static_cast<double>(growth);
-  home.debt = std::min(home.debt + new_debt, debt_max);
-  if (fill.excess() > 0) bytes_ahead_ -= new_debt;
+  TakeOnGrowth(growth, &home);
+}
+
+void Evictor::TakeOnGrowth(uint64_t growth, Home* home) {
+  const uint64_t excess = home->fill.excess();
+  const uint64_t above_limit =
+      ORRERY_MUTATION("growth-below-the-limit-is-owed") ? growth : std::min(growth, excess);
+  if (above_limit > 0 && is_on()) SurveyIfStale();
+  // If the home stays well above its limit, some other coordinator does not do its part.
+  const uint64_t lasting_excess =
+      ORRERY_MUTATION("one-large-write-is-urgent") ? excess : std::min(excess, home->least_excess_before);
+  const double urgency = lasting_excess > home->fill.limit / 32 ? 2 : 1;
+  const double new_debt = urgency * home->share * static_cast<double>(above_limit);
+  const double debt_max = excess == 0 ? 0 : std::max(static_cast<double>(excess), home->KeyBytes());
+  home->debt = std::min(home->debt + new_debt, debt_max);
+  bytes_ahead_ -= new_debt;
+  // What has fitted only uses up what we have freed ahead.
+  if (home->debt < 0)
+    home->debt = std::min(home->debt + home->share * static_cast<double>(growth - above_limit), 0.0);
 }
 
 // Growth does not explain all excess: the limit may have been lowered.
 void Evictor::TakeOnStandingExcess(Home* home) {
   const uint64_t excess = std::exchange(home->least_excess, home->fill.excess());
   // Urgent debts alone make it fall, but only as fast as the writers write.
-  const bool is_falling =
-      excess + 2 * std::exchange(home->growth, 0) < std::exchange(home->least_excess_before, excess);
+  const uint64_t urgent_max = 2 * std::exchange(home->growth, 0);
+  const bool has_fallen = excess + urgent_max < std::exchange(home->least_excess_before, excess);
+  // On a slow link, the home's report does not show our latest evictions yet.
+  const bool will_fall =
+      std::exchange(home->evicted, 0) > urgent_max && !ORRERY_MUTATION("late-reports-paid-twice");
+  // A home with an excess reports in each tick, unless it is frozen or cut off.
+  const bool is_known = std::exchange(home->has_reported, false) || ORRERY_MUTATION("old-reports-paid-again");
+  if (excess == 0 || !is_known) return;
   // Slower loops may still be paying their parts. We would pay these, too.
-  if (excess == 0 || (is_falling && !ORRERY_MUTATION("quick-loops-evict-for-slow-ones"))) return;
+  if ((has_fallen || will_fall) && !ORRERY_MUTATION("quick-loops-evict-for-slow-ones")) return;
   SurveyIfStale();
   double part = home->share * static_cast<double>(excess);
   // Of the last bytes, each loop's part is less than a key. Chance decides who evicts one.
@@ -281,8 +302,10 @@ std::vector<Victim> Evictor::Choose(NodeId node, Home* home) {
     storage::Transaction transaction = Look(victim.slot);
     victim.bytes = parts_.victims->BytesOf(&transaction, victim);
     bytes_ahead_ += static_cast<double>(victim.bytes);
-    ForHomes(context_.Homes(victim.slot),
-             [&](Home* each) { each->debt -= static_cast<double>(victim.bytes); });
+    ForHomes(context_.Homes(victim.slot), [&](Home* each) {
+      each->debt -= static_cast<double>(victim.bytes);
+      each->evicted += victim.bytes;
+    });
   }
   pool_.erase(pool_.begin(), pool_.begin() + static_cast<ptrdiff_t>(victims.size()));
   pool_.resize(std::min(pool_.size(), kPoolSize));

@@ -63,9 +63,11 @@ class Evictor {
   struct Home {
     FillMessage fill;
     uint64_t growth = 0;        ///< in this period
+    uint64_t evicted = 0;       ///< by this loop, in this period
     uint64_t least_excess = 0;  ///< in this period
     uint64_t least_excess_before = 0;
-    double debt = 0;  ///< bytes; negative if we have freed more than we had to
+    bool has_reported = false;  ///< in this period
+    double debt = 0;            ///< bytes; negative if we have freed more than we had to
     uint64_t bytes_in_flight = 0;
     // As of the last survey.
     std::vector<WeightedSlot> slots;  ///< those that we coordinate
@@ -77,6 +79,7 @@ class Evictor {
 
   void Measure();
   void Learn(NodeId node, const FillMessage& fill);
+  void TakeOnGrowth(uint64_t growth, Home* home);
   void UpdateVerdicts();
   void TakeOnStandingExcess(Home* home);
 

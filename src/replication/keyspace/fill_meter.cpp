@@ -34,7 +34,7 @@ void FillMeter::Configure(const EvictionSettings& settings) {
   if (settings.policy.evicts()) return UpdateLimit();
   node_.limit = 0;
   node_.is_stalled = false;
-  if (std::exchange(was_nearly_full_, false) || node_.reported_stuck) Report(Measure());
+  ReportIfOfInterest();
 }
 
 FillMessage FillMeter::Measure() const {
@@ -71,7 +71,8 @@ void FillMeter::AfterCommit(const KeyTally& keys) {
   if (!AddShare(keys)) return;
   const FillMessage fill = Measure();
   const bool has_moved = TrafficOf(fill) - node_.reported_traffic > fill.limit / kReportsPerLimit;
-  if ((has_moved && IsNearlyFull(fill)) || fill.is_stuck != node_.reported_stuck) Report(fill);
+  const bool is_of_interest = IsNearlyFull(fill) || node_.reported_nearly_full;
+  if ((has_moved && is_of_interest) || fill.is_stuck != node_.reported_stuck) Report(fill);
 }
 
 void FillMeter::CountOn() {
@@ -86,9 +87,14 @@ void FillMeter::Tick() {
   if (!is_first_loop()) return;
   UpdateLimit();
   WatchProgress();
+  ReportIfOfInterest();
+}
+
+// Coordinators go by the last report, so they must also learn that the node has room again.
+void FillMeter::ReportIfOfInterest() {
+  const bool was_nearly_full = node_.reported_nearly_full.exchange(false);
   const FillMessage fill = Measure();
-  const bool is_nearly_full = IsNearlyFull(fill);
-  if (std::exchange(was_nearly_full_, is_nearly_full) || is_nearly_full || node_.reported_stuck) Report(fill);
+  if (was_nearly_full || IsNearlyFull(fill) || node_.reported_stuck) Report(fill);
 }
 
 void FillMeter::NoteBehind() {
@@ -128,6 +134,7 @@ void FillMeter::Report(FillMessage fill) {
   fill.number = ++node_.reports;
   node_.reported_traffic = TrafficOf(fill);
   node_.reported_stuck = fill.is_stuck;
+  if (IsNearlyFull(fill)) node_.reported_nearly_full = true;
   if (!ORRERY_MUTATION("homes-keep-their-fill-to-themselves")) {
     for (const NodeId peer : context_.linked) context_.outbox->Send(peer, fill);
   }

@@ -44,6 +44,7 @@ class FillMeter {
   bool AddShare(const KeyTally& keys);
   void UpdateLimit();
   void WatchProgress();
+  void ReportIfOfInterest();
   void Report(FillMessage fill);
 
   ShardContext& context_;
@@ -55,7 +56,6 @@ class FillMeter {
   // Only on the first loop.
   uint64_t bytes_max_ = 0;
   uint64_t bytes_when_behind_ = 0;  ///< 0 unless the node is behind
-  bool was_nearly_full_ = false;
   int ticks_ = 0;
   int64_t least_bytes_ = INT64_MAX;  ///< in this period, without NodeFill::counted
   int64_t least_bytes_before_ = INT64_MAX;

@@ -45,6 +45,15 @@ class Cache : public Scenario {
       RunFor(2000);
     }
   }
+  /// Gives 60 values to the scenario's slot, and 60 to one of another coordinator. Returns that node.
+  size_t FillTwoCoordinators() {
+    const auto coordinator_of = [&](SlotId id) { return cluster().IndexOf(cluster().Homes(id)[0]); };
+    const SlotId far =
+        *std::ranges::find_if(cluster().slots(), [&](SlotId id) { return coordinator_of(id) != home(0); });
+    Fill(0, 0, 60);
+    for (int i = 0; i < 60; ++i) At(0, {"SET", cluster().KeysOf(far)[0] + std::to_string(i), kCachedValue});
+    return coordinator_of(far);
+  }
   uint64_t BytesAt(size_t node) { return cluster().node(node).loop(0).shared().fill.bytes; }
   uint64_t KeysAt(size_t node) { return cluster().node(node).ShardOf(slot()).slots().At(slot()).row_count(); }
 };
@@ -171,33 +180,99 @@ TEST(EvictionScenario, LoweredLimitIsReachedInSteps) {
   uint64_t keys = s.KeysAt(s.home(0)), most_per_turn = 0;
   s.cluster().node(s.home(0)).machine().loop(0).OnTurnEnd([&] {
     const uint64_t before = std::exchange(keys, s.KeysAt(s.home(0)));
-    most_per_turn = std::max(most_per_turn, before - keys);
+    if (keys < before) most_per_turn = std::max(most_per_turn, before - keys);
   });
+  s.Configure("allkeys-lru", "10000");
+  s.RunFor(1'000'000);
+  EXPECT_LT(keys, 10u);
+  EXPECT_EQ(most_per_turn, 2u);
+
+  // The other homes do not report what they add far below the limit.
+  s.Configure("allkeys-lru", "1000000");
+  s.RunFor(kNoticedUs);
+  s.Fill(0, 100, 100);
   s.Configure("allkeys-lru", "10000");
   s.RunFor(1'000'000);
   EXPECT_LT(keys, 10u);
   EXPECT_EQ(most_per_turn, 2u);
 }
 
-TEST(EvictionScenario, QuickCoordinatorDoesNotEvictForASlowOne) {
+// Regression: a home that rose above its limit and fell far below it between two ticks never reported the
+// fall. The coordinators paid its excess again and again, until the cache was empty.
+TEST(EvictionScenario, LargeValuesDoNotDrainTheCache) {
+  Cache s(Cache::ThreeNodes());
+  s.Configure("allkeys-lru", "21000");
+  for (int i = 0; i < 20; ++i) {
+    EXPECT_EQ(s.At(0, {"SET", s.Name(i), std::string(2350, 'v')}), "+OK\r\n");
+    s.RunFor(330'000);
+  }
+  s.RunFor(kNoticedUs);
+  EXPECT_EQ(s.KeysAt(s.home(0)), 8u);
+}
+
+TEST(EvictionScenario, ExcessOfAFrozenHomeIsPaidOnce) {
+  Cache s(Cache::ThreeNodes());
+  s.Configure("allkeys-lru", "0");
+  s.Fill(0, 0, 100);
+  s.LimitOnly(s.home(2), std::to_string(s.BytesAt(s.home(2)) * 9 / 10));
+  for (int ms = 0; ms < 1000 && s.KeysAt(s.home(0)) == 100; ++ms) s.RunFor(1000);
+  s.cluster().node(s.home(2)).Pause();
+  s.RunFor(kNoticedUs);
+  EXPECT_NEAR(static_cast<double>(s.KeysAt(s.home(0))), 90, 1);
+}
+
+// Regression: each coordinator paid twice its part of the whole value, although much of it had fitted.
+TEST(EvictionScenario, OneLargeWriteEvictsOnlyItsExcess) {
+  Options options = Cache::ThreeNodes();
+  options.slots = 12;
+  Cache s(options);
+  s.Configure("allkeys-lru", "0");
+  s.FillTwoCoordinators();
+  const uint64_t limit = s.BytesAt(0) + 20'000;
+  s.Configure("allkeys-lru", std::to_string(limit));
+  s.RunFor(kNoticedUs);
+  // Peers know only the growth since a report, and only a home that is nearly full sends one.
+  for (const size_t bytes : {15'000U, 0U, 50'000U}) {
+    EXPECT_EQ(s.At(0, {"SET", s.Name(100), std::string(bytes, 'v')}), "+OK\r\n");
+    s.RunFor(kNoticedUs);
+  }
+  EXPECT_THAT(s.BytesAt(0), testing::AllOf(testing::Le(limit), testing::Ge(limit - 4000)));
+}
+
+// Regression: each sample read the same first deadlines, found no key, and all writes got OOM for good.
+TEST(EvictionScenario, VictimsAreFoundBehindManyDeadlinesOfFields) {
+  Cache s(Cache::ThreeNodes());
+  for (int i = 0; i < 300; ++i)
+    ASSERT_EQ(s.At(0, {"HSETEX", s.Name(i), "EX", "1000", "FIELDS", "1", "f", "v"}), ":1\r\n");
+  for (int i = 300; i < 320; ++i) s.At(0, {"SET", s.Name(i), kCachedValue, "EX", "5000"});
+  s.Configure("volatile-ttl", "0");
+  s.RunFor(kNoticedUs);
+  const uint64_t limit = s.BytesAt(0) - 10'000;
+  s.Configure("volatile-ttl", std::to_string(limit));
+  s.RunFor(kNoticedUs);
+  EXPECT_LE(s.BytesAt(0), limit);
+}
+
+/// Two coordinators have 60 keys each, and one has slow links. After the delay, the limit is halved.
+uint64_t KeysLeftAtTheQuickCoordinator(uint64_t delay_us) {
   Options options = Cache::ThreeNodes();
   options.slots = 12;
   options.shard.slices.slice = 1;  // room for one value
   Cache s(options);
   const size_t quick = s.home(0);
-  const auto coordinator_of = [&](SlotId id) { return s.cluster().IndexOf(s.cluster().Homes(id)[0]); };
-  const SlotId far =
-      *std::ranges::find_if(s.cluster().slots(), [&](SlotId id) { return coordinator_of(id) != quick; });
-  const size_t slow = coordinator_of(far);
   s.Configure("allkeys-random", "0");
-  s.Fill(0, 0, 60);
-  for (int i = 0; i < 60; ++i) s.At(0, {"SET", s.cluster().KeysOf(far)[0] + std::to_string(i), kCachedValue});
+  const size_t slow = s.FillTwoCoordinators();
   for (const size_t other : {quick, 3 - quick - slow}) s.cluster().network().SetSlow(slow, other, 60'000);
-  // Known defect: the rule holds only at some moments between two ticks. At others, only 21 keys stay.
-  s.RunFor(kNoticedUs + 60'000);
+  s.RunFor(kNoticedUs + delay_us);
   s.Configure("allkeys-random", std::to_string(s.BytesAt(quick) / 2));
   s.RunFor(kNoticedUs);
-  EXPECT_NEAR(static_cast<double>(s.KeysAt(quick)), 30, 4);
+  return s.KeysAt(quick);
+}
+
+// Regression: at some moments between two ticks, the quick one paid again for the slow home's late report.
+TEST(EvictionScenario, QuickCoordinatorDoesNotEvictForASlowOne) {
+  for (uint64_t delay_us = 0; delay_us < 200'000; delay_us += 40'000)
+    EXPECT_NEAR(static_cast<double>(KeysLeftAtTheQuickCoordinator(delay_us)), 30, 4) << delay_us;
 }
 
 // Regression: the count rose faster than keys went, so the node seemed unable to evict.
