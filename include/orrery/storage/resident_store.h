@@ -143,6 +143,7 @@ class ResidentStore final : public RowStore {
   void PutSlotState(SlotId slot, std::string_view value) override;
   void PrefetchSlotState(SlotId slot) const override;
   void Delete(Table table, std::string_view key) override;
+  void DeleteOfSize(Table table, std::string_view key, size_t value_bytes) override;
   /// REQUIRES: for rows and derived entries, the prefix begins with a slot.
   void DeletePrefix(Table table, std::string_view prefix, std::string_view end = {}) override;
   /// A walk over several slots first checkpoints the table, in the pending batch.

@@ -12,10 +12,11 @@ namespace {
 constexpr char kMergeSliceMark = 'm';
 
 // The updates lack their `before`.
-Result<std::vector<KeyedUpdate>> ReadMergeSlice(const storage::RowStore& store, SlotId slot,
-                                                uint64_t number) {
+Result<std::vector<KeyedUpdate>> ReadMergeSlice(const storage::RowStore& store, SlotId slot, uint64_t number,
+                                                size_t* stored_bytes = nullptr) {
   const auto bytes = store.View(storage::Table::kSlots, SliceKey(slot, kMergeSliceMark, number));
   if (!bytes.ok()) return bytes.status();
+  if (stored_bytes != nullptr) *stored_bytes = bytes->value_or("").size();
   Decoder in(bytes->value_or(""));
   std::vector<KeyedUpdate> updates(in.GetCount(2));
   for (auto& [row_key, update] : updates) {
@@ -67,13 +68,14 @@ Status SlotReplica::WriteMergedRows(const std::vector<KeyedUpdate>& updates) {
 }
 
 Result<bool> SlotReplica::ApplySliceOf(UnfinishedMerge* merge) {
-  auto updates = ReadMergeSlice(*store_, id_, merge->next_slice);
+  size_t bytes = 0;
+  auto updates = ReadMergeSlice(*store_, id_, merge->next_slice, &bytes);
   if (!updates.ok()) return updates.status();
   for (auto& [row_key, update] : *updates) {
     if (Status s = storage::ReadStoredRow(*store_, id_, row_key, &update.before); !s.ok()) return s;
   }
   if (Status s = WriteMergedRows(*updates); !s.ok()) return s;
-  store_->Delete(storage::Table::kSlots, SliceKey(id_, kMergeSliceMark, merge->next_slice));
+  store_->DeleteOfSize(storage::Table::kSlots, SliceKey(id_, kMergeSliceMark, merge->next_slice), bytes);
   return ++merge->next_slice == merge->slices;
 }
 

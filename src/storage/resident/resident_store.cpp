@@ -235,6 +235,10 @@ void ResidentStore::Delete(Table table, std::string_view key) {
   SetAbsent(entry);
 }
 
+void ResidentStore::DeleteOfSize(Table table, std::string_view key, size_t value_bytes) {
+  IsResident(table) ? Delete(table, key) : disk_->DeleteOfSize(table, key, value_bytes);
+}
+
 void ResidentStore::DeletePrefix(Table table, std::string_view prefix, std::string_view end) {
   if (!IsResident(table) || !failure_.ok()) return disk_->DeletePrefix(table, prefix, end);
   ORRERY_CHECK(prefix.size() >= kSlotPrefixBytes);

@@ -25,7 +25,6 @@ class DeadBytes {
    public:
     /// The key counts twice, because the deletion is stored, too.
     void Add(Table table, std::string_view key, uint64_t value_bytes) {
-      if (!Covers(table)) return;
       const uint8_t zone = key.empty() ? 0 : static_cast<uint8_t>(key.front());
       if (parts_.empty() || parts_.back().table != table || parts_.back().zone != zone)
         parts_.push_back({table, zone, 0});
@@ -42,9 +41,6 @@ class DeadBytes {
     };
     std::vector<Part> parts_;
   };
-
-  /// The other tables are small, and journals are deleted even if no client deletes anything.
-  static bool Covers(Table table) { return table != Table::kSlots && table != Table::kNode; }
 
   /// Call this after the commit, so that a compaction that sees the bytes also sees the deletions.
   void Add(const Batch& batch) {

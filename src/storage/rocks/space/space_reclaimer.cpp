@@ -76,6 +76,16 @@ void CountEarlierDeletions(RocksInstance* instance, Table table) {
   }
 }
 
+// The states of a zone's slots are small. So a large zone has the pieces of an event or a merge, which are
+// too few to show in the number of deletions.
+void CountEarlierPieces(RocksInstance* instance) {
+  constexpr uint64_t kStatesBytesMax = uint64_t{1} << 20;
+  for (size_t zone = 0; zone < DeadBytes::kZones; ++zone) {
+    const uint64_t stored = StoredIn(instance, Table::kSlots, {zone, zone + 1});
+    if (stored > kStatesBytesMax) instance->dead_bytes().Add(Table::kSlots, zone, stored);
+  }
+}
+
 void SetAutoCompactions(RocksInstance* instance, Table table, bool on) {
   instance->db()
       .SetOptions(instance->family(table), {{"disable_auto_compactions", on ? "false" : "true"}})
@@ -170,8 +180,8 @@ void SpaceReclaimer::Look(RocksInstance* instance) {
   const bool counts_files = !std::exchange(has_counted_files_, true);
   for (size_t i = 0; i < kTableCount && !stopping_; ++i) {
     const auto table = static_cast<Table>(i);
-    if (!DeadBytes::Covers(table)) continue;
-    if (counts_files) CountEarlierDeletions(instance, table);
+    if (counts_files)
+      table == Table::kSlots ? CountEarlierPieces(instance) : CountEarlierDeletions(instance, table);
     Reclaim(instance, table, ChooseThreshold(table, entries));
   }
 }
