@@ -20,6 +20,14 @@ std::string DiskField(Processes& nodes, size_t node, const std::string& name) {
   return FieldOf(nodes.Run(node, {"INFO", "persistence"}), name);
 }
 
+/// Cannot be compressed.
+std::string RandomValue(size_t bytes) {
+  static std::mt19937_64 random(1);
+  std::string value(bytes, '\0');
+  for (char& byte : value) byte = static_cast<char>(random());
+  return value;
+}
+
 /// Nodes with two loops, each on a small disk of its own.
 struct SmallCluster {
   explicit SmallCluster(size_t count) : nodes(count, {"--threads", "2"}, {.started = 0}) {
@@ -29,13 +37,11 @@ struct SmallCluster {
       if (disks.back()->mounted()) nodes.Start(i);
     }
   }
-  /// Writes values that cannot be compressed, until a write is refused. Returns the refusal.
+  /// Writes values until one is refused. Returns the refusal.
   std::string Fill() {
-    std::mt19937_64 random(1);
     Client client = nodes.ClientOf(0);
     for (;; ++keys) {
-      std::string value(30'000, '\0');
-      for (char& byte : value) byte = static_cast<char>(random());
+      const std::string value = RandomValue(30'000);
       if (std::string reply = client.Run({"SET", "key" + std::to_string(keys), value}); reply != "OK")
         return reply;
     }
@@ -64,6 +70,24 @@ TEST(DiskFullTest, EqualDisksFillTogetherAndDeletingBringsTheClusterBack) {
     EXPECT_EQ(nodes.Log(node).find("stops acknowledging"), std::string::npos);
   }
   EXPECT_EQ(client.Run({"STRLEN", "key0"}), "30000");
+}
+
+TEST(DiskFullTest, LargeValueIsRefusedOrTakesItsRoomOnlyOnce) {
+  SmallCluster cluster(3);
+  if (!cluster.disks[0]->mounted()) GTEST_SKIP() << "mounting a small file system requires root";
+  Processes& nodes = cluster.nodes;
+  ASSERT_TRUE(nodes.WaitUntilServing());
+  const std::string refused = nodes.Run(0, {"SET", "k", RandomValue(30 << 20)});
+  EXPECT_TRUE(refused.starts_with("-OOM command not allowed when it writes more than")) << refused;
+  ASSERT_EQ(nodes.Run(0, {"SET", "k", RandomValue(12 << 20)}), "OK");
+  for (size_t node = 0; node < nodes.size(); ++node) {
+    const auto has_one_copy = [&] {
+      const int64_t bytes = std::stoll(FieldOf(nodes.Run(node, {"INFO", "rocksdb"}), "sst_bytes"));
+      return bytes >= 12 << 20 && cluster.HasFreeMegabytes(node, 42);
+    };
+    EXPECT_TRUE(Eventually(has_one_copy, 60));
+    EXPECT_EQ(nodes.Log(node).find("stops acknowledging"), std::string::npos);
+  }
 }
 
 TEST(DiskFullTest, NodeStartsOnADiskWithoutAFreeByteAndCanBeEmptied) {

@@ -393,6 +393,9 @@ void Checkers::CheckReply(Operation* operation) {
     if (made) Fail("refused", Describe(*operation) + " was found late although it had been applied");
     return;
   }
+  // The coordinator has dropped the event.
+  if (operation->response->reply.starts_with("-OOM command not allowed when it writes"))
+    return operation->executions.clear();
   ++acknowledged_count_;
   if (operation->traits.blocks && !operation->response->reply.starts_with('*'))
     return;  // the reply only tells the client to ask again, or to wait at another node

@@ -47,7 +47,7 @@ class SimLinks final : public runtime::PeerLinks {
   bool is_cut_ = false;
 };
 
-/// What one simulated process runs on. Its disk never says how full it is, and has no checkpoints.
+/// What one simulated process runs on. Its disk has no checkpoints.
 class SimMachine final : public server::Machine, private server::Disk {
  public:
   SimMachine(SimNode* node, size_t loops);
@@ -56,6 +56,8 @@ class SimMachine final : public server::Machine, private server::Disk {
   SimLoop& loop(size_t index) override { return loops_[index]; }
   Disk& disk() override { return *this; }
   SimLinks& links(size_t index) { return *links_[index]; }
+  /// Without this, the disk does not say how full it is.
+  void ShowDiskSpace(storage::DiskSpace space) { disk_space_ = space; }
   bool accepts_clients() const { return accepts_clients_; }
   bool is_marked_for_reset() const { return is_marked_for_reset_; }
 
@@ -76,7 +78,7 @@ class SimMachine final : public server::Machine, private server::Disk {
   void Stop() override;
 
   // Disk
-  std::optional<storage::DiskSpace> Measure() override { return std::nullopt; }
+  std::optional<storage::DiskSpace> Measure() override { return disk_space_; }
   uint64_t OwnBytes() override { return 0; }
   void KeepSpare(const storage::DiskSpace& /*space*/) override {}
   void ReleaseSpare() override {}
@@ -98,6 +100,7 @@ class SimMachine final : public server::Machine, private server::Disk {
   SimNode& node_;
   std::deque<SimLoop> loops_;
   std::vector<SimLinks*> links_;  ///< the node owns them
+  std::optional<storage::DiskSpace> disk_space_;
   bool accepts_clients_ = true;
   bool is_marked_for_reset_ = false;
 };

@@ -60,6 +60,8 @@ struct NodeFill {
   std::atomic<uint64_t> uncounted_slots = 0;
   /// Set by the node: the most bytes that its disk can take. 0: it has enough room.
   std::atomic<uint64_t> disk_limit = 0;
+  /// Set by the node: the free bytes of its disk, if these limit the size of a write.
+  std::atomic<uint64_t> disk_free = UINT64_MAX;
   /// Until this monotonic time, some loop may still have rows that the other homes have evicted.
   std::atomic<uint64_t> behind_until_us = 0;
 

@@ -163,6 +163,8 @@ inline Response CommandTooLarge(size_t bytes_max) {
 inline Response TransactionTooLarge(size_t bytes_max) {
   return TooLarge("what the transaction writes", bytes_max);
 }
+/// For a command or transaction that writes more than the disk has room for.
+Response NoRoomFor(size_t bytes_max);
 inline constexpr size_t kRequestBytesMax = size_t{2} << 30;
 /// For a request that is too large, with the rows that it needs of other slots.
 Response RequestTooLarge(size_t bytes_max);

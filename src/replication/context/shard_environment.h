@@ -17,6 +17,7 @@ namespace orrery::replication {
 
 class ChangeFeed;
 class WatchedKeys;
+struct NodeFill;
 
 /// A shard's identity and the services that its parts use. Constant once the Shard is constructed. The
 /// services outlive the parts.
@@ -31,6 +32,7 @@ struct ShardEnvironment {
   storage::RowObserver* observer = nullptr;
   PendingParts* pending_parts = nullptr;
   CommandExecutor* executor = nullptr;
+  const NodeFill* fill = nullptr;  ///< null: the disk sets no limit
   std::function<void(const std::string&)> log;
 
   // Owned by the Shard.

@@ -70,6 +70,7 @@ bool Coordinator::PrepareInPlace() {
     execution.step_bytes = 0;
     execution.key_events.clear();
     execution.TakeChanges(in_place_.Find(slots[i]));
+    runner_.RefuseWithoutRoom(&execution);
     if (execution.has_event &&
         !CheckSizes(context_.options, ContentBytesOf(execution.event), execution.rows).ok())
       return false;

@@ -7,6 +7,7 @@
 #include "orrery/replication/internal_request.h"
 #include "orrery/storage/row_key.h"
 #include "replication/context/heavy_share.h"
+#include "replication/context/write_room.h"
 #include "replication/coordinator/change_feed.h"
 #include "replication/coordinator/receipts.h"
 #include "replication/coordinator/request_rows.h"
@@ -185,6 +186,15 @@ void RequestRunner::ExecuteCommand(Execution* execution, storage::Transaction* t
   if (!execution->is_malformed)
     context_.executor->Execute(pending.request, transaction, &pending.response.reply);
   execution->TakeChanges(transaction);
+  RefuseWithoutRoom(execution);
+}
+
+void RequestRunner::RefuseWithoutRoom(Execution* execution) const {
+  const uint64_t room = WriteRoom(context_).ForCommand();
+  if (!execution->has_event || room >= context_.options.event_bytes_max) return;
+  if (ContentBytesOf(execution->event) <= room) return;
+  execution->status = Status::Refused(NoRoomFor(room).reply);
+  execution->has_event = false;
 }
 
 void RequestRunner::PackIfLarge(Execution* execution) {

@@ -54,6 +54,8 @@ class RequestRunner final : private storage::FoldRule, private storage::ExpiryWi
   bool Execute(CoordinatedSlot* slot, PendingPtr pending, ExecutionPtr* result);
   /// Goes on with the slot's paused command. Returns null where Execute returns false.
   ExecutionPtr Resume(SlotId slot, LongCommands::Until until);
+  /// May drop the event, and set the status.
+  void RefuseWithoutRoom(Execution* execution) const;
   /// Prepares an event that needs slices. May set the status.
   void PackIfLarge(Execution* execution);
   /// Returns whether it applied an event.

@@ -168,6 +168,11 @@ Response TooLarge(std::string_view what, size_t bytes_max) {
   return {Outcome::kReply, TooLargePrefix(what) + std::to_string(bytes_max) + " bytes\r\n"};
 }
 
+Response NoRoomFor(size_t bytes_max) {
+  return {Outcome::kReply, "-OOM command not allowed when it writes more than " + std::to_string(bytes_max) +
+                               " bytes, because the disk is short of room.\r\n"};
+}
+
 Response RequestTooLarge(size_t bytes_max) {
   return TooLarge("what the command needs", bytes_max);
 }

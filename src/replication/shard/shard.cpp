@@ -24,6 +24,7 @@ ShardContext MakeContext(const ShardOptions& options, const Shard::Parts& parts,
   context.store = parts.store;
   context.observer = parts.observer;
   context.executor = parts.executor;
+  context.fill = parts.fill;
   context.log = parts.log;
   context.work = WorkMeter(parts.sign_of_life, parts.run_step);
   context.pace.SetTarget(options.transfer_latency_target_us);

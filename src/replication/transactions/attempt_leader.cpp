@@ -82,8 +82,9 @@ std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response&& response)
       if (!held.pending_part) held.pending_part.emplace(&pending_, IdOfPart(reply->part));
       held.part = std::move(reply->part);
     }
-    if (written_bytes_ <= options_.bytes_max) return reply;
-    ReleaseAndEnd({TransactionTooLarge(options_.bytes_max)});
+    if (written_bytes_ <= std::min(options_.bytes_max, options_.room_bytes)) return reply;
+    ReleaseAndEnd({written_bytes_ > options_.bytes_max ? TransactionTooLarge(options_.bytes_max)
+                                                       : NoRoomFor(options_.room_bytes)});
     return std::nullopt;
   }
   Ending ending;

@@ -35,6 +35,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     const GuessPolicy* guesses = nullptr;  ///< null: the body gets only real replies
     size_t calls_per_bundled_step = 1;     ///< see ShardOptions
     size_t part_bytes_at_once = SIZE_MAX;  ///< likewise
+    uint64_t room_bytes = UINT64_MAX;      ///< see WriteRoom
     size_t record_piece_bytes = SIZE_MAX;  ///< likewise
   };
   struct Ending {

@@ -244,6 +244,8 @@ void Node::UpdateEvictionGate() {
 void Node::WatchDisk() {
   const ConfigPtr config = shared_.config->Get();
   shared_.first_loop().After(disk_watch_.Look(*config), [this] { WatchDisk(); });
+  const DiskFacts disk = disk_watch_.facts();
+  shared_.fill.disk_free = disk.reserve_bytes == 0 ? UINT64_MAX : disk.free_bytes;
   LimitToDisk(*config);
   LimitFiles(*config);
   shared_.machine->disk().SetShortOfRoom(disk_watch_.state() != replication::DiskState::kOk ||
