@@ -1,7 +1,6 @@
 #include "orrery/base/words.h"
 
 #include <cctype>
-#include <cstdio>
 
 namespace orrery {
 namespace {
@@ -109,21 +108,25 @@ std::string QuoteWord(std::string_view word) {
 }
 
 std::string Quoted(std::string_view word) {
+  constexpr std::string_view kHexDigits = "0123456789abcdef";
   std::string out = "\"";
-  for (char c : word) {
-    if (c == '"' || c == '\\') {
-      out += {'\\', c};
-    } else if (const size_t at = std::string_view("\n\r\t\a\b").find(c); at != std::string_view::npos) {
-      out += {'\\', "nrtab"[at]};
-    } else if (std::isprint(static_cast<unsigned char>(c)) != 0) {
+  out.reserve(word.size() + 2);
+  for (const char c : word) {
+    const auto byte = static_cast<unsigned char>(c);
+    const bool is_printable = byte >= ' ' && byte <= '~';
+    if (!is_printable || c == '"' || c == '\\') out += '\\';
+    if (is_printable) {
       out += c;
+    } else if (const size_t at = std::string_view("\n\r\t\a\b").find(c); at != std::string_view::npos) {
+      out += "nrtab"[at];
     } else {
-      char hex[5];
-      std::snprintf(hex, sizeof(hex), "\\x%02x", static_cast<unsigned>(static_cast<unsigned char>(c)));
-      out += hex;
+      out += 'x';
+      out += kHexDigits[byte / 16];
+      out += kHexDigits[byte % 16];
     }
   }
-  return out + "\"";
+  out += '"';
+  return out;
 }
 
 }  // namespace orrery
