@@ -28,7 +28,8 @@ class RocksLogger final : public rocksdb::Logger {
     std::array<char, 1024> line;
     const int length = std::vsnprintf(line.data(), line.size(), format, arguments);
     if (length <= 0) return;
-    const std::string_view text(line.data(), std::min(static_cast<size_t>(length), line.size() - 1));
+    std::string_view text(line.data(), std::min(static_cast<size_t>(length), line.size() - 1));
+    if (text.ends_with('\n')) text.remove_suffix(1);
     if (!IsOfStoppedCompaction(text)) log_(text);
   }
 
