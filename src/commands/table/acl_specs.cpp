@@ -9,7 +9,7 @@ constexpr CommandSpec kAclSubcommands[] = {
         .Syntax("[categoryname]")
         .Docs("server", "6.0.0", "O(N) with N commands", "Lists the categories, or the commands in one"),
     Command("deluser", -3, kOperator)
-        .Handling(kNeedsCatalog | kPlansFromCatalog)
+        .Handling(kPlansFromCatalog)
         .Syntax("username...")
         .Tips(kToAllNodes)
         .Docs("server", "6.0.0", "O(N) with N users", "Deletes users and closes their clients, on all nodes"),
@@ -25,18 +25,18 @@ constexpr CommandSpec kAclSubcommands[] = {
     Command::Help().Docs("server", "6.0.0", "O(1)", "Lists the subcommands of ACL"),
     Command("list", 2, kOperator).Docs("server", "6.0.0", "O(N) with N users", "The rules of all users"),
     Command("load", 2, kOperator)
-        .Handling(kNeedsCatalog | kPlansFromCatalog)
+        .Handling(kPlansFromCatalog)
         .Docs("server", "6.0.0", "O(N) with N users",
               "Replaces the cluster's users with those in the aclfile"),
     Command("log", -2, kOperator)
         .Syntax("[operation=count:i|RESET]")
         .Docs("server", "6.0.0", "O(N) with N entries", "The logins and commands that this node has refused"),
     Command("save", 2, kOperator)
-        .Handling(kNeedsCatalog | kPlansFromCatalog)
+        .Handling(kPlansFromCatalog)
         .Tips(kToAllNodes)
         .Docs("server", "6.0.0", "O(N) with N users", "Writes all users into this node's aclfile"),
     Command("setuser", -3, kOperator)
-        .Handling(kNeedsCatalog | kPlansFromCatalog)
+        .Handling(kPlansFromCatalog)
         .Syntax("username [rule]...")
         .Tips(kToAllNodes)
         .Docs("server", "6.0.0", "O(N) with N rules", "Creates or changes a user, on all nodes"),

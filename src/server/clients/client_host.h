@@ -28,6 +28,7 @@ struct ClientCommand {
 enum class CheckResult : uint8_t {
   kRun,
   kWait,    ///< until its earlier replies are done, its turn has come, or ClientList::ResumePostponed
+  kPaused,  ///< waits for the end of CLIENT PAUSE
   kQueued,  ///< for EXEC
   kRefused,
 };

@@ -39,7 +39,7 @@ struct PauseState {
   bool writes_only = false;
 
   bool active() const { return until_us != 0; }
-  bool holds_back(uint64_t now_us, bool is_write = true) const {
+  bool holds_back(uint64_t now_us, bool is_write) const {
     return now_us < until_us && (is_write || !writes_only);
   }
 };
@@ -70,7 +70,6 @@ class ClientList {
   /// Updates the sizes of the clients' buffers in the metrics. Visits every client.
   void MeasureBuffers();
 
-  const PauseState& pause() const { return pause_; }
   void Pause(uint64_t until_us, bool writes_only);
   void Unpause();
   /// Whether a command must wait now. Calls may_write() only during a pause.

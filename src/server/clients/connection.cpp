@@ -75,11 +75,6 @@ void ClientConnection::ResetSession() {
   LogOut();
 }
 
-bool ClientConnection::is_paused() const {
-  return is_postponed() && session_.catalog_wait != CatalogWait::kRunning &&
-         list_.pause().holds_back(context_.loop().MonotonicUs());
-}
-
 std::string ClientConnection::Flags() const {
   std::string flags;
   if (session_.subscriptions.Has(TopicKind::kMonitor)) flags += 'O';
@@ -228,7 +223,6 @@ void ClientConnection::WakeUp() {
 void ClientConnection::OnTick(uint64_t now_us) {
   if (lost_ && now_us > last_active_us_ + kEndedWaitUsMax) Close();
   if (closed_) return;
-  NoteBlocked();  // a pause may have begun while a command was postponed for another reason
   // As in Redis, a client is not idle while it takes a long reply or gets pushes.
   if (std::exchange(sent_at_tick_, stream_->sent_bytes()) != stream_->sent_bytes()) last_sent_us_ = now_us;
   const uint64_t timeout_us = uint64_t{context_.config().timeout_s} * 1'000'000;

@@ -162,7 +162,7 @@ class ClientConnection final : public runtime::StreamHandler {
   bool OnEnd() override;
   void OnClosed(const Status& reason) override;
 
-  bool is_paused() const;
+  bool is_paused() const { return is_postponed() && last_check_ == CheckResult::kPaused; }
   void LogOut();
   void LogInByCertificate();
   void WakeUp();
@@ -251,6 +251,7 @@ class ClientConnection final : public runtime::StreamHandler {
 
   replication::Arguments postponed_;  ///< a command that cannot run yet; empty if none
   size_t postponed_bytes_ = 0;
+  CheckResult last_check_ = CheckResult::kRun;
   std::optional<uint64_t> alone_;                   ///< reply number of the command that runs alone
   std::shared_ptr<commands::BlockedCall> blocked_;  ///< set if that command is a blocking one
   replication::Arguments blocked_command_;          ///< its arguments, if it waits for keys

@@ -158,8 +158,9 @@ bool ClientConnection::Offer(const ClientCommand& command) {
   std::string error;
   last_command_ = &command.entry;
   const CheckResult result = host_.Check(command, &error);
-  if (result == CheckResult::kWait) return false;
-  session_.catalog_wait = CatalogWait::kNone;
+  last_check_ = result;
+  if (result == CheckResult::kWait || result == CheckResult::kPaused) return false;
+  session_.catalog_round = 0;
   if (result == CheckResult::kRefused) {
     Reject(&command.entry, error);
   } else if (result == CheckResult::kQueued) {
@@ -261,7 +262,6 @@ void ClientConnection::NoteWrites(const CommandEntry& entry, commands::Args args
 }
 
 void ClientConnection::Reject(const CommandEntry* entry, std::string_view error) {
-  ++context_.metrics().commands;
   if (entry != nullptr) ++context_.metrics().stats(entry->id).rejected;
   std::string bytes;
   if (entry != nullptr && entry->Is(commands::Role::kExec)) {

@@ -30,9 +30,6 @@ struct SyncOptions {
   bool has_synced = false;
 };
 
-/// How far the next command has come in the CatalogCatchUp.
-enum class CatalogWait : uint8_t { kNone, kRunning, kOver };
-
 /// The state of a client's connection. RESET restores most of these defaults.
 struct Session {
   uint64_t client_id = 0;  ///< 0 for a script
@@ -56,11 +53,11 @@ struct Session {
   bool takes_redirects = false;  ///< CLIENT CAPA redirect; only client filters look at it
   /// The client understands MOVED: it has asked for the slot map or sent another cluster-only command.
   bool is_cluster_client = false;
-  CatalogWait catalog_wait = CatalogWait::kNone;
   Face face = Face::kShared;
   bool uses_tls = false;
   /// Redirector::lost_members() when the client connected or last got MOVED.
   uint32_t known_lost_members = 0;
+  uint64_t catalog_round = 0;  ///< the round of the CatalogCatchUp that the next command awaits, or 0
   WrittenSlots written;
   std::unique_ptr<CountedSlots> counted;   ///< null until the first WAIT
   RunningCommands running;                 ///< kept only for `ordered-pipelines`

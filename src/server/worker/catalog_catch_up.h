@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <set>
 
 #include "server/clients/client_list.h"
 #include "server/ports/node_access.h"
@@ -19,12 +18,13 @@ class CatalogCatchUp {
 
  private:
   void BeginRound();
-  void EndRound();
 
   NodeAccess& node_;
   ClientList& clients_;
-  std::set<uint64_t> in_round_, in_next_round_;  ///< ids of clients
-  bool has_round_ = false;
+  // Rounds count from 1. Only one runs at a time.
+  uint64_t wanted_ = 0;
+  uint64_t begun_ = 0;
+  uint64_t ended_ = 0;
 };
 
 }  // namespace orrery::server

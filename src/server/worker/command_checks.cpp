@@ -143,7 +143,7 @@ bool MayWrite(const Candidate& c, const CommandEntry& entry, commands::Args args
 }
 
 CheckResult AwaitEndOfPause(const Candidate& c) {
-  return WaitIf(c.worker.clients().IsPaused([&c] { return c.AnyStatement(MayWrite); }));
+  return c.worker.clients().IsPaused([&c] { return c.AnyStatement(MayWrite); }) ? kPaused : kRun;
 }
 
 CheckResult AwaitTurn(const Candidate& c) {
