@@ -43,8 +43,8 @@ class VictimFinder final : public replication::VictimSource {
   types::Chance chance_{1};
   KeyUsage usage_;
   std::vector<std::string> next_;  ///< by slot: where its next sample begins; empty: at its start
-  /// For volatile-ttl: where the samples of a slot begin if its earliest deadlines are all of hash fields.
-  std::map<SlotId, std::string> first_;
+  /// For volatile-ttl, in slots whose earliest deadlines are all of hash fields: how far they go.
+  std::map<SlotId, std::string> searched_;
 };
 
 }  // namespace orrery::commands

@@ -77,12 +77,14 @@ void VictimFinder::Sample(storage::Transaction* transaction, size_t count, std::
   // The earliest deadlines come first, so only a second visit in a row goes on.
   const bool begins_again =
       policy().order == Order::kTtl && (victims->empty() || victims->back().slot != slot);
-  if (begins_again) next = first_.contains(slot) ? first_[slot] : "";
+  if (begins_again) next.clear();
   next = policy().is_volatile ? WalkVolatileKeys(store, slot, next, count, add)
                               : WalkAllKeys(store, slot, std::move(next), count, add);
-  if (begins_again && victims->size() == first && !ORRERY_MUTATION("field-deadlines-hide-victims")) {
-    first_.erase(slot);
-    if (!next.empty()) first_[slot] = next;
+  if (begins_again && victims->size() == first && !next.empty() &&
+      !ORRERY_MUTATION("field-deadlines-hide-victims")) {
+    std::string& searched = searched_[slot];
+    next = WalkVolatileKeys(store, slot, std::max(next, searched), count, add);
+    if (victims->size() == first) searched = next;
   }
   for (size_t i = first; i < victims->size(); ++i) Rank(transaction, &(*victims)[i]);
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <iterator>
 #include <tuple>
 #include <utility>
 
@@ -122,14 +123,11 @@ void Evictor::TakeOnGrowth(uint64_t growth, Home* home) {
 }
 
 // Growth does not explain all excess: the limit may have been lowered.
-void Evictor::TakeOnStandingExcess(Home* home) {
+void Evictor::TakeOnStandingExcess(bool will_fall, Home* home) {
   const uint64_t excess = std::exchange(home->least_excess, home->fill.excess());
   // Urgent debts alone make it fall, but only as fast as the writers write.
   const uint64_t urgent_max = 2 * std::exchange(home->growth, 0);
   const bool has_fallen = excess + urgent_max < std::exchange(home->least_excess_before, excess);
-  // On a slow link, the home's report does not show our latest evictions yet.
-  const bool will_fall =
-      std::exchange(home->evicted, 0) > urgent_max && !ORRERY_MUTATION("late-reports-paid-twice");
   // A home with an excess reports in each tick, unless it is frozen or cut off.
   const bool is_known = std::exchange(home->has_reported, false) || ORRERY_MUTATION("old-reports-paid-again");
   if (excess == 0 || !is_known) return;
@@ -140,6 +138,7 @@ void Evictor::TakeOnStandingExcess(Home* home) {
   // Of the last bytes, each loop's part is less than a key. Chance decides who evicts one.
   if (part < home->KeyBytes() && context_.random->Unit() < home->share) part = home->KeyBytes();
   home->debt = std::max(home->debt, part - static_cast<double>(home->bytes_in_flight));
+  if (home->IsOwed()) has_taken_on_excess_ = true;
 }
 
 void Evictor::UpdateVerdicts() {
@@ -169,7 +168,10 @@ void Evictor::Tick() {
   is_resting_ = false;
   bytes_ahead_ = 0;
   if (++ticks_ % kTicksPerStandingPeriod == 0) {
-    for (auto& [node, home] : homes_) TakeOnStandingExcess(&home);
+    // On a slow link, a home's report does not show our latest evictions yet.
+    const bool will_fall =
+        std::exchange(has_taken_on_excess_, false) && !ORRERY_MUTATION("late-reports-paid-twice");
+    for (auto& [node, home] : homes_) TakeOnStandingExcess(will_fall, &home);
   }
   UpdateVerdicts();
 }
@@ -269,16 +271,18 @@ void Evictor::PayDebts() {
 void Evictor::Sample(const Home& home, size_t count) {
   constexpr size_t kSpareVisits = 16;
   if (home.slots.empty()) return;
-  const size_t wanted = pool_.size() + count;
+  std::vector<Victim> samples;  // apart from the pool, so that the source can tell which visits are in a row
   // A visit may find nothing. But few slots need no more than a few visits each.
   size_t visits = std::min<uint64_t>(count, 2 * home.slots.back().weights) + kSpareVisits;
-  for (; visits > 0 && pool_.size() < wanted; --visits) {
+  for (; visits > 0 && samples.size() < count; --visits) {
     const uint64_t drawn = context_.random->Below(home.slots.back().weights);
     const SlotId slot = std::ranges::upper_bound(home.slots, drawn, {}, &WeightedSlot::weights)->slot;
     if (parts_.victims->EvictableIn(slot) == 0 || !MayEvictIn(slot)) continue;
     storage::Transaction transaction = Look(slot);
-    parts_.victims->Sample(&transaction, std::min<size_t>(wanted - pool_.size(), kSamplesPerVisit), &pool_);
+    parts_.victims->Sample(&transaction, std::min<size_t>(count - samples.size(), kSamplesPerVisit),
+                           &samples);
   }
+  std::ranges::move(samples, std::back_inserter(pool_));
 }
 
 // As in Redis, the victims are the best of some samples each, and of those left from earlier rounds.
@@ -302,10 +306,8 @@ std::vector<Victim> Evictor::Choose(NodeId node, Home* home) {
     storage::Transaction transaction = Look(victim.slot);
     victim.bytes = parts_.victims->BytesOf(&transaction, victim);
     bytes_ahead_ += static_cast<double>(victim.bytes);
-    ForHomes(context_.Homes(victim.slot), [&](Home* each) {
-      each->debt -= static_cast<double>(victim.bytes);
-      each->evicted += victim.bytes;
-    });
+    ForHomes(context_.Homes(victim.slot),
+             [&](Home* each) { each->debt -= static_cast<double>(victim.bytes); });
   }
   pool_.erase(pool_.begin(), pool_.begin() + static_cast<ptrdiff_t>(victims.size()));
   pool_.resize(std::min(pool_.size(), kPoolSize));

@@ -63,7 +63,6 @@ class Evictor {
   struct Home {
     FillMessage fill;
     uint64_t growth = 0;        ///< in this period
-    uint64_t evicted = 0;       ///< by this loop, in this period
     uint64_t least_excess = 0;  ///< in this period
     uint64_t least_excess_before = 0;
     bool has_reported = false;  ///< in this period
@@ -81,7 +80,7 @@ class Evictor {
   void Learn(NodeId node, const FillMessage& fill);
   void TakeOnGrowth(uint64_t growth, Home* home);
   void UpdateVerdicts();
-  void TakeOnStandingExcess(Home* home);
+  void TakeOnStandingExcess(bool will_fall, Home* home);
 
   void FindOwnSlots();
   void SurveyIfStale();
@@ -105,7 +104,8 @@ class Evictor {
   std::map<NodeId, Home> homes_;  ///< this node, and the peers that have reported
   bool has_work_ = false;
   bool is_out_of_room_ = false;
-  bool is_resting_ = false;  ///< until the next tick
+  bool is_resting_ = false;           ///< until the next tick
+  bool has_taken_on_excess_ = false;  ///< when the last period ended
   int ticks_ = 0;
   /// The bytes of the evictions in flight that began in this tick, less the debts that growth has made in it.
   double bytes_ahead_ = 0;

@@ -251,6 +251,12 @@ TEST(EvictionScenario, VictimsAreFoundBehindManyDeadlinesOfFields) {
   s.Configure("volatile-ttl", std::to_string(limit));
   s.RunFor(kNoticedUs);
   EXPECT_LE(s.BytesAt(0), limit);
+  // A key that expires before all fields is still the first to go.
+  const std::string count = s.At(0, {"DBSIZE"});
+  EXPECT_EQ(s.At(0, {"SET", s.Name(400), kCachedValue, "EX", "500"}), "+OK\r\n");
+  s.RunFor(kNoticedUs);
+  EXPECT_EQ(s.At(0, {"EXISTS", s.Name(400)}), ":0\r\n");
+  EXPECT_EQ(s.At(0, {"DBSIZE"}), count);
 }
 
 /// Two coordinators have 60 keys each, and one has slow links. After the delay, the limit is halved.
