@@ -72,6 +72,7 @@ struct ReplayResult {
   };
   Verdict verdict = Verdict::kDone;
   std::string detail = {};
+  bool is_too_large = false;  ///< with kRetry: for the free space of the disk
 };
 using ReplayDone = std::function<void(const ReplayResult&)>;
 

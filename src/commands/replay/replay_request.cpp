@@ -166,7 +166,8 @@ ReplayResult ResultOfReplay(replication::Response response) {
   if (!IsError(reply)) return {};
   std::string detail = reply.substr(reply.find(' ') + 1);
   if (detail.ends_with("\r\n")) detail.resize(detail.size() - 2);
-  if (!has_run || reply.starts_with("-BUSY ") || reply.starts_with("-OOM ")) return {kRetry, detail};
+  if (!has_run || reply.starts_with("-BUSY ")) return {kRetry, detail};
+  if (reply.starts_with("-OOM ")) return {kRetry, detail, /*is_too_large=*/true};
   if (reply == kReplayBehind) return {kBehind, detail};
   if (reply == kReplaySealed) return {kSealed, detail};
   if (reply == kReplayOwnWrites) return {kOwnWrites, detail};

@@ -10,8 +10,8 @@
 namespace orrery::replication {
 
 /// The most bytes that one write may have, so that it cannot fill the disk before the reserve stops the
-/// writers. Each home would fail on it, and then again while it catches up. This node's disk stands for those
-/// of all homes.
+/// writers. Each home would fail on it, and then again while it catches up. Only this node's disk is known
+/// here.
 class WriteRoom {
  public:
   explicit WriteRoom(const ShardEnvironment& environment) {
@@ -21,7 +21,7 @@ class WriteRoom {
 
   /// A large event is stored as pieces and then as rows, each in the log and then in a table file.
   uint64_t ForCommand() const { return std::max(free_bytes_ / 4, kBytesMin); }
-  /// Its commit record is an event, too.
+  /// Half as much, because the commit record holds a second copy.
   uint64_t ForTransaction() const { return std::max(free_bytes_ / 8, kBytesMin); }
 
  private:

@@ -33,6 +33,12 @@ void NoteCommandSize(size_t bytes, RunState* state) {
   }
 }
 
+// If such a request were refused, it would only come again in the same size.
+bool MakesRoom(const Request& request) {
+  return IsInternalRequest(InternalRequest::kPurge, request) ||
+         IsInternalRequest(InternalRequest::kEvict, request);
+}
+
 }  // namespace
 
 bool RequestRunner::CanRun(const CoordinatedSlot& slot) const {
@@ -193,6 +199,7 @@ void RequestRunner::RefuseWithoutRoom(Execution* execution) const {
   const uint64_t room = WriteRoom(context_).ForCommand();
   if (!execution->has_event || room >= context_.options.event_bytes_max) return;
   if (ContentBytesOf(execution->event) <= room) return;
+  if (execution->pending != nullptr && MakesRoom(execution->pending->request)) return;
   execution->status = Status::Refused(NoRoomFor(room).reply);
   execution->has_event = false;
 }

@@ -90,7 +90,7 @@ void FillMeter::Tick() {
   ReportIfOfInterest();
 }
 
-// Coordinators go by the last report, so they must also learn that the node has room again.
+// Coordinators use the last report, so they must also learn that the node has room again.
 void FillMeter::ReportIfOfInterest() {
   const bool was_nearly_full = node_.reported_nearly_full.exchange(false);
   const FillMessage fill = Measure();

@@ -16,6 +16,8 @@ constexpr size_t kJobBytesMax = size_t{256} << 10;
 constexpr size_t kBytesPerWord = 64;
 // The parts of a committed transaction arrive within seconds. A slot that stays behind has lost a write.
 constexpr int kTimesBehindMax = 300;
+// A job that is too large for the disk runs in full before it is refused, and holds up its loop.
+constexpr int kTicksWithoutRoom = 100;
 
 }  // namespace
 
@@ -122,6 +124,7 @@ void Applier::OnResult(const JobPtr& job, const commands::ReplayResult& result) 
   } else if (MayRepeat(result, &job->times_behind)) {
     if (!std::exchange(job->is_repeated, true)) ++repeated_jobs_;
     delay_ = result.detail;
+    job->ticks_to_wait = result.is_too_large ? kTicksWithoutRoom : 0;
     to_repeat_.push_back(job);
   }
   std::function<void()>{on_progress_}();  // a copy, which outlives this object
@@ -151,7 +154,8 @@ bool Applier::MayRepeat(const commands::ReplayResult& result, int* times_behind)
 
 void Applier::Tick() {
   if (failure_) return;
-  for (const JobPtr& job : std::exchange(to_repeat_, {})) Run(job);
+  for (const JobPtr& job : std::exchange(to_repeat_, {}))
+    job->ticks_to_wait-- > 0 ? to_repeat_.push_back(job) : Run(job);
   may_check_ = applied_ && environment_.AllMembersAreUp();
   if (!may_check_) return Doubt();
   if (is_verified()) checks_behind_ = 0;

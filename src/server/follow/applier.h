@@ -71,6 +71,7 @@ class Applier {
     size_t bytes = 0;
     bool is_repeated = false;
     int times_behind = 0;
+    int ticks_to_wait = 0;  ///< before it is repeated
   };
   using JobPtr = std::shared_ptr<Job>;
   struct Lane {
