@@ -146,6 +146,13 @@ TEST(InfoStatsTest, CountsTheWorkOfABusyLoopWithoutWaitingForIt) {
   }
 }
 
+TEST(InfoStatsTest, RefusedCommandsAreNotProcessed) {
+  TestServer server;
+  TestClient client(server.port());
+  for (const char* command : {"ping", "nonsense", "get"}) client.Ask(command);
+  EXPECT_TRUE(Has(client.Ask("info stats"), "total_commands_processed:2\r\n"));
+}
+
 TEST(InfoStatsTest, IoThreadsReadAndWriteWhereThereAreSeveralLoops) {
   TestServer one("", 1);
   TestClient of_one(one.port());

@@ -75,6 +75,11 @@ void ClientConnection::ResetSession() {
   LogOut();
 }
 
+// A client that does not read its replies is not checked again when the pause ends.
+bool ClientConnection::is_paused() const {
+  return is_postponed() && last_check_ == CheckResult::kPaused && list_.IsPaused([] { return true; });
+}
+
 std::string ClientConnection::Flags() const {
   std::string flags;
   if (session_.subscriptions.Has(TopicKind::kMonitor)) flags += 'O';

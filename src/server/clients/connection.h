@@ -162,7 +162,7 @@ class ClientConnection final : public runtime::StreamHandler {
   bool OnEnd() override;
   void OnClosed(const Status& reason) override;
 
-  bool is_paused() const { return is_postponed() && last_check_ == CheckResult::kPaused; }
+  bool is_paused() const;
   void LogOut();
   void LogInByCertificate();
   void WakeUp();

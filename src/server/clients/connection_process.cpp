@@ -194,7 +194,9 @@ SharedStringsPtr ClientConnection::ShareIfLarge(const ClientCommand& command) {
 }
 
 void ClientConnection::ResumePostponed() {
-  if (is_postponed()) Process();
+  if (!is_postponed()) return;
+  NoteBlocked();
+  Process();
 }
 
 void ClientConnection::RunHere(const ClientCommand& command) {
