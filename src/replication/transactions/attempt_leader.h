@@ -36,7 +36,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     size_t calls_per_bundled_step = 1;     ///< see ShardOptions
     size_t part_bytes_at_once = SIZE_MAX;  ///< likewise
     uint64_t room_bytes = UINT64_MAX;      ///< see WriteRoom
-    size_t record_piece_bytes = SIZE_MAX;  ///< likewise
+    size_t record_piece_bytes = SIZE_MAX;  ///< see ShardOptions
   };
   struct Ending {
     /// For the client. nullopt: nothing was applied, and another attempt may succeed.
