@@ -8,11 +8,11 @@
 namespace orrery {
 namespace {
 
-constexpr size_t kHexDigits = 16;
+constexpr size_t kIdDigits = 16;
 constexpr size_t kNameDigits = 40;
 
 std::string Hex(uint64_t value) {
-  char text[kHexDigits + 1];
+  char text[kIdDigits + 1];
   std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(value));
   return text;
 }
@@ -24,7 +24,7 @@ std::string NodeId::ToHex() const {
 }
 
 std::optional<NodeId> NodeId::FromHex(std::string_view hex) {
-  if (hex.size() != kHexDigits) return std::nullopt;
+  if (hex.size() != kIdDigits) return std::nullopt;
   NodeId id;
   auto [end, error] = std::from_chars(hex.data(), hex.data() + hex.size(), id.value, 16);
   if (error != std::errc() || end != hex.data() + hex.size()) return std::nullopt;
@@ -37,8 +37,8 @@ std::string NodeId::ToName() const {
 }
 
 std::optional<NodeId> NodeId::FromName(std::string_view name) {
-  std::optional<NodeId> id = FromHex(name.substr(0, kHexDigits));
-  if (!id || name.size() == kHexDigits) return id;
+  std::optional<NodeId> id = FromHex(name.substr(0, kIdDigits));
+  if (!id || name.size() == kIdDigits) return id;
   return id->ToName() == name ? id : std::nullopt;
 }
 
