@@ -74,6 +74,14 @@ groups:
           summary: "The disk of {{ $labels.instance }} refuses writes."
           description: Free space or fix the disk. The node then resumes by itself.
 
+      - alert: OrreryNoRoomToCatchUp
+        expr: orrery_slots_without_room > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} lacks the disk space to catch up on a large slot."
+          description: The slot has one copy less. Enlarge the disk, or delete the slot's large keys.
+
       - alert: OrreryDataDamaged
         expr: increase(orrery_slots_damaged_total[1h]) > 0 or increase(orrery_digest_mismatches_total[1h]) > 0
         labels: {severity: warning}

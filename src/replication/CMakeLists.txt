@@ -17,7 +17,7 @@ orrery_module(replication
     cluster/node_admission.cpp cluster/client_drain.cpp cluster/cluster_control.cpp cluster/departure.cpp
     cluster/cluster_view.cpp cluster/node_state.cpp cluster/reset_rule.cpp cluster/roster.cpp
     cluster/founding.cpp cluster/seed_book.cpp cluster/split_watch.cpp cluster/role_keeper.cpp
-    context/row_loader.cpp context/shard_context.cpp context/transfer_pace.cpp
+    context/row_loader.cpp context/shard_context.cpp context/transfer_pace.cpp context/write_room.cpp
     catch_up/anti_entropy.cpp catch_up/catch_up.cpp catch_up/merge_answer.cpp catch_up/merge_requester.cpp
     catch_up/merge_source.cpp catch_up/merge_staging.cpp catch_up/merge_tree.cpp catch_up/missing_events_sender.cpp
     catch_up/catch_up_merges.cpp catch_up/catch_up_slices.cpp catch_up/slot_repair.cpp

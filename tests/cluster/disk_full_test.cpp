@@ -30,10 +30,11 @@ std::string RandomValue(size_t bytes) {
 
 /// Nodes with two loops, each on a small disk of its own.
 struct SmallCluster {
-  explicit SmallCluster(size_t count) : nodes(count, {"--threads", "2"}, {.started = 0}) {
+  explicit SmallCluster(size_t count, const std::string& size_of_the_first_two = "64m")
+      : nodes(count, {"--threads", "2", "--backlog-size", "8mb"}, {.started = 0}) {
     for (size_t i = 0; i < count; ++i) {
       std::filesystem::create_directories(nodes.dir(i));
-      disks.push_back(std::make_unique<SmallDisk>(nodes.dir(i)));
+      disks.push_back(std::make_unique<SmallDisk>(nodes.dir(i), i < 2 ? size_of_the_first_two : "64m"));
       if (disks.back()->mounted()) nodes.Start(i);
     }
   }
@@ -88,6 +89,34 @@ TEST(DiskFullTest, LargeValueIsRefusedOrTakesItsRoomOnlyOnce) {
     EXPECT_TRUE(Eventually(has_one_copy, 60));
     EXPECT_EQ(nodes.Log(node).find("stops acknowledging"), std::string::npos);
   }
+}
+
+TEST(DiskFullTest, SmallestDiskLimitsAWriteAndWaitsWithAMergeThatItCannotHold) {
+  SmallCluster cluster(3, "512m");
+  if (!cluster.disks[0]->mounted()) GTEST_SKIP() << "mounting a small file system requires root";
+  Processes& nodes = cluster.nodes;
+  ASSERT_TRUE(nodes.WaitUntilServing());
+  const auto waits_for_room = [&] { return FieldOf(nodes.Run(2, {"INFO", "dynamo"}), "slots_without_room"); };
+  const std::string value = RandomValue(20 << 20);
+  for (const std::string key : {"a", "b", "c", "d"}) {
+    // The first report of the small disk may be on its way.
+    EXPECT_TRUE(Eventually([&] { return nodes.Run(0, {"SET", key, value}).starts_with("-OOM"); }));
+    nodes.Run(0, {"DEL", key});
+  }
+  nodes.Crash(2);
+  for (int i = 0; i < 160; ++i) {
+    const auto is_set = [&] {
+      return !nodes.Run(0, {"HSET", "big", std::to_string(i), RandomValue(250'000)}).starts_with('-');
+    };
+    ASSERT_TRUE(Eventually(is_set));
+  }
+  nodes.Start(2);
+  ASSERT_TRUE(nodes.WaitUntilServing());
+  EXPECT_TRUE(Eventually([&] { return waits_for_room() == "1"; }, 60));
+  EXPECT_EQ(nodes.Run(2, {"HLEN", "big"}), "160");
+  EXPECT_EQ(nodes.Run(2, {"DEL", "big"}), "1");
+  EXPECT_TRUE(Eventually([&] { return waits_for_room() == "0"; }, 90));
+  EXPECT_EQ(nodes.Log(2).find("stops acknowledging"), std::string::npos);
 }
 
 TEST(DiskFullTest, NodeStartsOnADiskWithoutAFreeByteAndCanBeEmptied) {

@@ -219,6 +219,14 @@ TEST(MemberReportTest, CarriesASummaryAfterTheOtherFields) {
   EXPECT_FALSE(DecodeReport(bytes.substr(0, bytes.size() - 1)));
 }
 
+TEST(MemberReportTest, EarlierReleaseReportsNoLimitOfItsDisk) {
+  MemberReport report{.work = {}, .settings = SettingValues(), .disk_room = 5};
+  const std::string bytes = EncodeReport(report);
+  EXPECT_EQ(DecodeReport(bytes + "more"), report);
+  report.disk_room = UINT64_MAX;
+  EXPECT_EQ(DecodeReport(bytes.substr(0, bytes.size() - 1)), report);
+}
+
 TEST(MemberReportTest, MeasuresRoundTripAndClockOffset) {
   // Each way takes 100, the peer answers after 5000, and its clock is 70000 behind.
   const MemberReport report{{}, 42, 935'100, 1000, 5000};

@@ -272,6 +272,7 @@ void Cluster::Heal() {
     nodes_[i]->disk().FailWrites(Status::Ok());
     nodes_[i]->StopSkipping();
     nodes_[i]->StallSyncs(false);
+    nodes_[i]->EnlargeDisk();
     nodes_[i]->clock().SetOffset(0);
     if (nodes_[i]->paused()) ResumeNode(i);
     if (nodes_[i]->up() && nodes_[i]->server().is_shutting_down()) wanted_back_.insert(i);

@@ -103,6 +103,7 @@ void Nemesis::Strike(const std::string& fault) {
   if (fault == "skew") return Skew();
   if (fault == "disk") return Disk();
   if (fault == "stall") return Stall();
+  if (fault == "tight") return Tight();
   if (fault == "suspect") return Suspect();
   if (fault == "stranger") return Stranger();
   if (fault == "join") return Join();
@@ -276,6 +277,14 @@ void Nemesis::Stall() {
   Later(8'000'000 + 4 * Duration(), [this, victims] {
     for (const size_t node : victims) cluster_.node(node).StallSyncs(false);
   });
+}
+
+// The disk keeps its reserve, but has no room for some events and merges (see DrawTightDisks).
+void Nemesis::Tight() {
+  const size_t victim = AnyNode();
+  const uint64_t free = 16 + cluster_.random().Below(1'000);
+  cluster_.node(victim).ShowDiskSpace({.total = 2 * free, .free = free});
+  Later(Duration(), [this, victim] { cluster_.node(victim).EnlargeDisk(); });
 }
 
 // The minimum number of homes that are to have each acknowledged event. Below W while the cluster has fewer

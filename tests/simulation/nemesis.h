@@ -52,6 +52,7 @@ class Nemesis {
   void Skew();
   void Disk();
   void Stall();
+  void Tight();
   void Suspect();
   void Stranger();
   bool AllKnowOfData();

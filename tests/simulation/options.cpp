@@ -87,6 +87,13 @@ void DrawStore(runtime::Random* random, storage::ResidentLimits* store) {
   store->edited_bytes_min = 0;
 }
 
+// Events and merges are small here, so they need room only if the threshold is tiny.
+void DrawTightDisks(Options* options) {
+  if (options->seed % 23 >= 5 || options->faults.empty()) return;
+  options->faults.insert("tight");
+  options->shard.small_write_bytes = 30 * (options->seed % 23);
+}
+
 void DrawLargeStrings(Options* options) {
   options->kinds = "i";
   options->keys_per_slot = 1 + options->seed % 2;
@@ -180,6 +187,7 @@ Options DrawOptions(uint64_t seed) {
   if (commands_dice == 1) DrawTransactions(&options);
   if (commands_dice == 2 || (commands_dice == 0 && seed % 4 == 0)) DrawLargeStrings(&options);
   DrawOperators(&options);
+  DrawTightDisks(&options);
   FitToFaults(&options);
   DrawStore(&random, &options.store);
   if (random.Below(2) == 0)

@@ -53,7 +53,7 @@ struct Options {
 };
 
 /// partition pair asymmetric flap slow crash power pause skew disk image suspect stranger restart
-/// Not included, but available by name: corrupt rot skip stall rolling standby zone
+/// Not included, but available by name: corrupt rot skip stall tight rolling standby zone
 const std::set<std::string>& AllFaults();
 
 /// What operators do to the members while there is data: join leave replace weight

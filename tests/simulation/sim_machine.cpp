@@ -61,6 +61,10 @@ void SimMachine::RunAside(size_t /*index*/, const std::function<void()>& step, u
   if (node_.chance().Below(2) == 0) meanwhile(true);
 }
 
+std::optional<storage::DiskSpace> SimMachine::Measure() {
+  return node_.disk_space();
+}
+
 void SimMachine::Stop() {
   node_.host().OnEnded(node_.index());
 }

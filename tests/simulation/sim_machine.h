@@ -56,8 +56,6 @@ class SimMachine final : public server::Machine, private server::Disk {
   SimLoop& loop(size_t index) override { return loops_[index]; }
   Disk& disk() override { return *this; }
   SimLinks& links(size_t index) { return *links_[index]; }
-  /// Without this, the disk does not say how full it is.
-  void ShowDiskSpace(storage::DiskSpace space) { disk_space_ = space; }
   bool accepts_clients() const { return accepts_clients_; }
   bool is_marked_for_reset() const { return is_marked_for_reset_; }
 
@@ -78,7 +76,7 @@ class SimMachine final : public server::Machine, private server::Disk {
   void Stop() override;
 
   // Disk
-  std::optional<storage::DiskSpace> Measure() override { return disk_space_; }
+  std::optional<storage::DiskSpace> Measure() override;
   uint64_t OwnBytes() override { return 0; }
   void KeepSpare(const storage::DiskSpace& /*space*/) override {}
   void ReleaseSpare() override {}
@@ -100,7 +98,6 @@ class SimMachine final : public server::Machine, private server::Disk {
   SimNode& node_;
   std::deque<SimLoop> loops_;
   std::vector<SimLinks*> links_;  ///< the node owns them
-  std::optional<storage::DiskSpace> disk_space_;
   bool accepts_clients_ = true;
   bool is_marked_for_reset_ = false;
 };

@@ -66,6 +66,13 @@ class SimNode {
   /// The disk accepts writes but syncs none of them, so everything stays unsynced until the stall ends.
   /// Commits that must be on disk do not wait for it.
   void StallSyncs(bool stalled) { syncs_stalled_ = stalled; }
+  /// Without this, the disk does not say how full it is. Writes do not change the figures.
+  void ShowDiskSpace(storage::DiskSpace space) { disk_space_ = space; }
+  /// Shows plenty of space, if the disk has shown any.
+  void EnlargeDisk() {
+    if (disk_space_) disk_space_ = {.total = uint64_t{1} << 40, .free = uint64_t{1} << 39};
+  }
+  const std::optional<storage::DiskSpace>& disk_space() const { return disk_space_; }
   /// Reads that other threads begin from now on take so much longer.
   void DelayReads(uint64_t us) { read_delay_us_ = us; }
   uint64_t read_delay_us() const { return read_delay_us_; }
@@ -170,6 +177,7 @@ class SimNode {
   std::optional<uint32_t> weight_;
   bool paused_ = false;
   uint64_t read_delay_us_ = 0;
+  std::optional<storage::DiskSpace> disk_space_;
   bool syncs_stalled_ = false;  ///< the machine's state; survives restarts
   bool is_quiet_ = false;
   std::optional<size_t> loop_ending_turn_;

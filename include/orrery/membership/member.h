@@ -41,6 +41,8 @@ struct Member {
   /// know its entry yet.
   std::vector<ring::RingMember> founders;
 
+  /// Whether the member is to keep a share of the data.
+  bool HasShare() const { return state == MemberState::kUp && weight > 0; }
   /// Call after setting the incarnation.
   void DeclareFeatures(uint32_t level) {
     feature_stamp = static_cast<uint32_t>(incarnation);

@@ -60,8 +60,13 @@ struct NodeFill {
   std::atomic<uint64_t> uncounted_slots = 0;
   /// Set by the node: the most bytes that its disk can take. 0: it has enough room.
   std::atomic<uint64_t> disk_limit = 0;
-  /// Set by the node: the free bytes of its disk, if these limit the size of a write.
-  std::atomic<uint64_t> disk_free = UINT64_MAX;
+  /// Set by the node: the bytes of its disk that large writes may use (WriteRoom).
+  std::atomic<uint64_t> disk_room = UINT64_MAX;
+  std::atomic<uint64_t> disk_room_taken = 0;  ///< by the writes that are under way
+  /// Set by the node: the least disk_room of the other members that have their reserve.
+  std::atomic<uint64_t> peer_disk_room = UINT64_MAX;
+  /// Until this monotonic time, some slot waits for room on the disk.
+  std::atomic<uint64_t> wants_room_until_us = 0;
   /// Until this monotonic time, some loop may still have rows that the other homes have evicted.
   std::atomic<uint64_t> behind_until_us = 0;
 

@@ -61,6 +61,7 @@ void CatchUp::TakeEvent(NodeId from, const EventMessage& message) {
     case SlotReplica::Fit::kGap:
       return OnGap(from, message);
     case SlotReplica::Fit::kNext:
+      if (!TakeRoomFor(from, message.event)) return OnNoRoom(from, slot);
       Apply(from, message);
       if (!replica.clock().Covers(dot)) return;
       break;
@@ -69,6 +70,20 @@ void CatchUp::TakeEvent(NodeId from, const EventMessage& message) {
   // A copy that owns no placement promises nothing.
   if (!context_.IsHome(slot) || from == context_.self.node) return;
   AddAck({from, slot, dot.actor});
+}
+
+// Our own events cannot come again.
+bool CatchUp::TakeRoomFor(NodeId from, const causality::EventPtr& event) {
+  if (from == context_.self.node || context_.slots->At(event->slot).HasStoredAhead(event)) return true;
+  return context_.room.TryTake(event->slot, event->bytes.size()) || ORRERY_MUTATION("events-need-no-room");
+}
+
+// If the event waited for room, it would hold up the deletion that makes it needless. A merge can skip both.
+void CatchUp::OnNoRoom(NodeId from, SlotId slot) {
+  ORRERY_MARK("event without room");
+  if (context_.IsHome(slot, from)) return MergeFrom(from, slot);
+  context_.NoteLackOfRoom(slot, 0);
+  AskHomes(slot);
 }
 
 // A second acknowledgement does no harm, so only the latest ones are searched.
@@ -212,10 +227,11 @@ std::optional<NodeId> CatchUp::Ahead(SlotId slot) const {
   return next ? std::optional(next) : std::nullopt;
 }
 
-bool CatchUp::is_busy() const {
+bool CatchUp::is_advancing() const {
   const auto follows_a_merge = [](const auto& entry) { return entry.second.after_merge.has_value(); };
-  return merges() > 0 || repair_.has_any() || context_.slots->HasUnfinishedMerge() ||
-         !context_.outbox->pacer().empty() || std::ranges::any_of(waiting_, follows_a_merge);
+  return merges() > context_.room.lacking_slots() || repair_.has_any() ||
+         context_.slots->HasUnfinishedMerge() || !context_.outbox->pacer().empty() ||
+         std::ranges::any_of(waiting_, follows_a_merge);
 }
 
 void CatchUp::OnBehind(NodeId from, const BehindMessage& message) {
@@ -361,6 +377,9 @@ void CatchUp::Tick(uint64_t now_us) {
   has_slice_failed_ = false;
   // A slot that was dropped has no last slice.
   std::erase_if(merges_, [this](const auto& merge) { return !context_.IsOccupied(merge.first); });
+  context_.room.Tick(now_us, [this](SlotId slot) {
+    return context_.IsOccupied(slot) || waiting_.contains(slot) || requester_.IsFetching(slot);
+  });
   sender_.Tick(now_us);
   requester_.Tick(now_us);
   source_.Tick(now_us);

@@ -62,6 +62,7 @@ class CatchUp {
   /// The same for a peer that does not wait for an answer. A long event gets time to arrive first.
   void SendOverdue(NodeId peer, SlotId slot, const causality::SlotClock& peer_clock);
   const MissingEventsSender& sender() const { return sender_; }
+  const MergeSource& source() const { return source_; }
   void OnOwnEvent(const causality::EncodedEvent& event) { sender_.OnApplied(event); }
   void ForgetSent(NodeId peer, SlotId slot) { sender_.ForgetSent(peer, slot); }
   /// Asks the peer for events that this node lacks.
@@ -99,11 +100,15 @@ class CatchUp {
   /// coordinator. REQUIRES: Merging(slot).
   std::optional<NodeId> Ahead(SlotId slot) const;
   size_t merges() const { return requester_.size() + merges_.size(); }
+  /// Whether the slot's merge has found no room, and waits for its next try.
+  bool IsResting(SlotId slot) const { return requester_.IsResting(slot); }
   /// Whether events of other nodes wait for the slot.
   bool HasWaitingEvents(SlotId slot) const { return waiting_.contains(slot); }
   /// Whether slots are being merged or repaired, or have yet to apply the events that came meanwhile. Also
   /// true while events wait to be sent to a peer that is behind.
-  bool is_busy() const;
+  bool is_busy() const { return is_advancing() || context_.room.lacking_slots() > 0; }
+  /// The same, apart from the slots that lack room.
+  bool is_advancing() const;
 
   void OnPeerUp(NodeId peer);
   void OnPeerDown(NodeId peer);
@@ -205,6 +210,8 @@ class CatchUp {
 
   void TakeEvent(NodeId from, const EventMessage& message);
   void Apply(NodeId from, const EventMessage& message);
+  bool TakeRoomFor(NodeId from, const causality::EventPtr& event);
+  void OnNoRoom(NodeId from, SlotId slot);
   void AddAck(const Ack& ack);
   void OnGap(NodeId from, const EventMessage& message);
   void AskHomes(SlotId slot);

@@ -10,6 +10,7 @@
 namespace orrery::replication {
 
 void CatchUp::TakeImage(SlotId slot, MergeRequester::Fetched fetched) {
+  context_.room.EndLack(slot);
   if (repair_.Has(slot)) return TakeForRepair(slot, std::move(fetched));
   if (!context_.Takes(slot)) return;
   if (!fetched.image.holes.empty()) return AskHomes(slot);  // only the repair of a damaged slot can use holes

@@ -155,7 +155,9 @@ void CatchUp::TakeWaitingEvents(SlotId slot) {
     const bool should_wait = taken >= events_max || !loader_.IsDone(rows) ||
                              share_.PutsOff(slot, waiting_bytes_) || MustPutOff(*message.event);
     if (should_wait && waiting.bytes <= kWaitingBytesMax) return;
-    if (NeedsStoringAhead(*message.event) && !context_.slots->StoreAhead(message.event)) return;
+    if (NeedsStoringAhead(*message.event) && TakeRoomFor(from, message.event) &&
+        !context_.slots->StoreAhead(message.event))
+      return;
     const size_t bytes = WaitingBytesOf(*message.event);
     waiting.bytes -= bytes;
     waiting_bytes_ -= bytes;

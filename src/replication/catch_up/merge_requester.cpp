@@ -1,5 +1,6 @@
 #include "replication/catch_up/merge_requester.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "orrery/base/marks.h"
@@ -17,6 +18,7 @@ void MergeRequester::Want(SlotId slot, NodeId source, What what) {
 std::optional<NodeId> MergeRequester::SourceOf(SlotId slot) const {
   if (const auto it = under_way_.find(slot); it != under_way_.end()) return it->second.staging.source();
   if (const auto it = waiting_.find(slot); it != waiting_.end()) return it->second.source;
+  if (const auto it = resting_.find(slot); it != resting_.end()) return it->second.merge.source;
   return std::nullopt;
 }
 
@@ -36,7 +38,8 @@ void MergeRequester::StartWaiting() {
       stopped_.push_back(slot);
       continue;
     }
-    UnderWay merge{MergeStaging(wanted.source, context_.random->Next64()), wanted.what, 0, nullptr};
+    UnderWay merge{MergeStaging(wanted.source, context_.random->Next64()), wanted.what,
+                   context_.clock->MonotonicUs()};
     Request(slot, &under_way_.emplace(slot, std::move(merge)).first->second);
   }
 }
@@ -62,7 +65,7 @@ std::optional<MergeRequester::Fetched> MergeRequester::OnPart(NodeId from, const
     case MergeStaging::Step::kForeign:
       return std::nullopt;
     case MergeStaging::Step::kNextPart:
-      Request(part.slot, &it->second);
+      if (TakeRoom(part.slot, DataBytes(part), &it->second)) Request(part.slot, &it->second);
       return std::nullopt;
     case MergeStaging::Step::kMalformed:
       ++context_.stats.bad_frames;
@@ -75,6 +78,7 @@ std::optional<MergeRequester::Fetched> MergeRequester::OnPart(NodeId from, const
     case MergeStaging::Step::kComplete:
       break;
   }
+  if (!TakeRoom(part.slot, DataBytes(part), &it->second)) return std::nullopt;
   Fetched fetched{from, std::move(it->second.staging.image()), {KeyRange()}, std::move(it->second.early)};
   Cancel(part.slot);
   return fetched;
@@ -93,6 +97,7 @@ std::optional<MergeRequester::Fetched> MergeRequester::OnTree(NodeId from, const
   Count(answer.slot, DataBytes(answer));
   switch (tree.Take(answer, {replica.row_count(), 0, replica.digest()})) {
     case MergeTree::Step::kAsk: {
+      if (!TakeRoom(answer.slot, tree.TakeNewBytes(), &merge)) return std::nullopt;
       MergeAskMessage ask = tree.Ask();
       ask.merge_id = answer.merge_id;
       context_.outbox->Send(from, ask);
@@ -109,9 +114,15 @@ std::optional<MergeRequester::Fetched> MergeRequester::OnTree(NodeId from, const
     case MergeTree::Step::kComplete:
       break;
   }
-  // Lets the source drop its snapshot now. Otherwise, it would keep the snapshot until it has long been idle.
-  context_.outbox->Send(from, MergeAskMessage{answer.slot, answer.merge_id, tree.step() + 1, {}});
+  if (!TakeRoom(answer.slot, tree.TakeNewBytes(), &merge)) return std::nullopt;
+  ReleaseImage(answer.slot, merge);
   return Finish(answer.slot, from, &merge);
+}
+
+// Otherwise, the source would keep its snapshot until it has long been idle.
+void MergeRequester::ReleaseImage(SlotId slot, const UnderWay& merge) {
+  const uint32_t step = (merge.tree ? merge.tree->step() : 0) + 1;
+  context_.outbox->Send(merge.staging.source(), MergeAskMessage{slot, merge.staging.merge_id(), step, {}});
 }
 
 MergeTree& MergeRequester::TreeOf(SlotId slot, UnderWay* merge) {
@@ -139,6 +150,42 @@ void MergeRequester::Count(SlotId slot, size_t bytes) {
   if (context_.transferring.Contains(slot)) context_.stats.copied_bytes += bytes;
 }
 
+// bytes: of the new rows that have just arrived. Without room, the merge is no longer under way. A repair
+// fetches all rows, but writes only the lost ones.
+bool MergeRequester::TakeRoom(SlotId slot, size_t bytes, UnderWay* merge) {
+  merge->new_bytes += bytes;
+  if (context_.slots->At(slot).is_aside() || context_.room.TryTake(slot, merge->new_bytes) ||
+      ORRERY_MUTATION("merges-need-no-room"))
+    return true;
+  Rest(slot);
+  return false;
+}
+
+// Only another try shows whether the source has deleted rows. Tries take about a tenth of the time.
+void MergeRequester::Rest(SlotId slot) {
+  constexpr uint64_t kRestUsMin = 1'000'000, kRestUsMax = 60'000'000;
+  ORRERY_MARK("merge without room");
+  const UnderWay& merge = under_way_.at(slot);
+  const uint64_t now_us = context_.clock->MonotonicUs();
+  const uint64_t rest_us = std::clamp(10 * (now_us - merge.begun_us), kRestUsMin, kRestUsMax);
+  const Resting resting{{merge.staging.source(), merge.what}, now_us + rest_us};
+  if (!ORRERY_MUTATION("resting-merges-keep-their-images")) ReleaseImage(slot, merge);
+  Cancel(slot);
+  resting_.emplace(slot, resting);
+  context_.NoteLackOfRoom(slot, rest_us);
+}
+
+void MergeRequester::EndRests(uint64_t now_us) {
+  for (auto it = resting_.begin(); it != resting_.end();) {
+    const auto [slot, resting] = *it++;
+    if (now_us < resting.until_us || ORRERY_MUTATION("merges-rest-forever")) continue;
+    resting_.erase(slot);
+    if (context_.Takes(slot) || ORRERY_MUTATION("slots-of-others-wait-for-room"))
+      waiting_.emplace(slot, resting.merge);
+  }
+  StartWaiting();
+}
+
 void MergeRequester::OnPeerDown(NodeId peer) {
   std::vector<SlotId> lost;
   for (const auto& [slot, merge] : under_way_) {
@@ -146,6 +193,9 @@ void MergeRequester::OnPeerDown(NodeId peer) {
   }
   for (const auto& [slot, wanted] : waiting_) {
     if (wanted.source == peer) lost.push_back(slot);
+  }
+  for (const auto& [slot, resting] : resting_) {
+    if (resting.merge.source == peer) lost.push_back(slot);
   }
   if (!lost.empty()) ORRERY_MARK("merge source went away");
   for (const SlotId slot : lost) Stop(slot);
@@ -164,11 +214,13 @@ void MergeRequester::Tick(uint64_t now_us) {
     if (now_us > merge.heard_us + kPatienceUs) silent.push_back(slot);
   }
   for (const SlotId slot : silent) Stop(slot);
+  EndRests(now_us);
 }
 
 void MergeRequester::Cancel(SlotId slot) {
   if (under_way_.erase(slot) > 0) context_.slots->At(slot).Watch(nullptr);
   waiting_.erase(slot);
+  resting_.erase(slot);
   StartWaiting();
 }
 

@@ -15,7 +15,8 @@
 namespace orrery::replication {
 
 /// The merges that this shard has asked its peers for: a limited number under way, and the others in a queue.
-/// Only fetches the images; CatchUp uses them. A merge that stops leaves no trace. Owned by CatchUp; used on
+/// Only fetches the images; CatchUp uses them. A merge that stops leaves no trace. One for which the disk has
+/// no room (WriteRoom) drops what it has fetched, and begins again later. Owned by CatchUp; used on
 /// the shard's loop.
 class MergeRequester {
  public:
@@ -32,10 +33,12 @@ class MergeRequester {
   /// Fetches the slot's image from the peer, unless an image of the slot is already being fetched or in the
   /// queue.
   void Want(SlotId slot, NodeId source, What what);
-  size_t size() const { return under_way_.size() + waiting_.size(); }
+  size_t size() const { return under_way_.size() + waiting_.size() + resting_.size(); }
   /// The peer from which the slot is or will be merged; nullopt if there is no merge.
   std::optional<NodeId> SourceOf(SlotId slot) const;
-  bool Has(SlotId slot) const { return under_way_.contains(slot) || waiting_.contains(slot); }
+  bool Has(SlotId slot) const { return IsFetching(slot) || waiting_.contains(slot) || IsResting(slot); }
+  bool IsFetching(SlotId slot) const { return under_way_.contains(slot); }
+  bool IsResting(SlotId slot) const { return resting_.contains(slot); }
 
   /// Keeps an event that may follow the image, if one is being fetched. By the end of a long merge, no
   /// backlog may have it any more.
@@ -55,7 +58,7 @@ class MergeRequester {
   void OnPeerDown(NodeId peer);
   /// Part of a frame has arrived. It may belong to an image, so the source is not silent.
   void OnPartOfFrame(NodeId peer);
-  /// Gives up merges whose source is silent.
+  /// Gives up merges whose source is silent, and tries those again that had no room.
   void Tick(uint64_t now_us);
   /// Ends the slot's merge.
   void Cancel(SlotId slot);
@@ -68,8 +71,10 @@ class MergeRequester {
   struct UnderWay {
     MergeStaging staging;
     What what = What::kWhole;
+    uint64_t begun_us = 0;
     uint64_t heard_us = 0;
-    std::unique_ptr<MergeTree> tree;  ///< set once the source compares; watches our replica
+    size_t new_bytes = 0;                       ///< of the fetched rows that we lack
+    std::unique_ptr<MergeTree> tree = nullptr;  ///< set once the source compares; watches our replica
     std::vector<EarlyEvent> early = {};
     size_t early_bytes = 0;
   };
@@ -77,17 +82,26 @@ class MergeRequester {
     NodeId source;
     What what = What::kWhole;
   };
+  struct Resting {
+    Waiting merge;
+    uint64_t until_us = 0;
+  };
 
   void StartWaiting();
   void Request(SlotId slot, UnderWay* merge);
   void Stop(SlotId slot);
+  void ReleaseImage(SlotId slot, const UnderWay& merge);
   MergeTree& TreeOf(SlotId slot, UnderWay* merge);
   Fetched Finish(SlotId slot, NodeId source, UnderWay* merge);
   void Count(SlotId slot, size_t bytes);
+  bool TakeRoom(SlotId slot, size_t bytes, UnderWay* merge);
+  void Rest(SlotId slot);
+  void EndRests(uint64_t now_us);
 
   ShardContext& context_;
   std::map<SlotId, UnderWay> under_way_;
   std::map<SlotId, Waiting> waiting_;
+  std::map<SlotId, Resting> resting_;  ///< after a try that found no room
   std::vector<SlotId> stopped_;
   std::vector<std::pair<SlotId, Status>> damaged_;
 };

@@ -149,12 +149,12 @@ void MergeSource::OnAsk(NodeId from, const MergeAskMessage& ask) {
 void MergeSource::Serve(NodeId from, const MergeAskMessage& ask) {
   const Key key{from, ask.slot};
   const auto it = images_.find(key);
-  const bool known = it != images_.end() && it->second.merge_id == ask.merge_id && !it->second.rows &&
-                     it->second.next_part == ask.step;
+  const bool has_image = it != images_.end() && it->second.merge_id == ask.merge_id;
   if (ask.wants.empty()) {
-    if (known) images_.erase(it);
+    if (has_image) images_.erase(it);
     return;
   }
+  const bool known = has_image && !it->second.rows && it->second.next_part == ask.step;
   if (!known) return SendGone(from, ask.slot, ask.merge_id);
   MergeTreeMessage answer;
   SendTree(key, &it->second, ask.wants, &answer);

@@ -8,6 +8,18 @@
 
 namespace orrery::replication {
 
+namespace {
+
+// Moves the cursor up to the row, but not past very many rows that the source has deleted.
+bool IsNearAndEqual(storage::Cursor* own, std::string_view row_key, std::string_view bytes) {
+  constexpr int kPassedRowsMax = 32;
+  const auto own_key = [own] { return own->key().substr(storage::kSlotPrefixBytes); };
+  for (int i = 0; i < kPassedRowsMax && own->Valid() && own_key() < row_key; ++i) own->Next();
+  return own->Valid() && own_key() == row_key && own->value() == bytes;
+}
+
+}  // namespace
+
 /// An answer that is being processed, one want after the other.
 struct MergeTree::Answer {
   const MergeTreeMessage& message;
@@ -64,12 +76,15 @@ bool MergeTree::TakeWant(const Want& want, Answer* answer) {
 bool MergeTree::TakeRows(const KeyRange& range, Answer* answer) {
   const auto& rows = answer->message.rows;
   const std::string* last = nullptr;
+  const auto own = own_(storage::WithSlot(slot_, range.begin));
   for (; answer->rows < rows.size() && range.Contains(rows[answer->rows].first); ++answer->rows) {
     const auto& [row_key, bytes] = rows[answer->rows];
     causality::Row row;
     if (!causality::DecodeRow(bytes, &row) || row.empty() || (last != nullptr && row_key <= *last))
       return false;
     image_.rows.insert_or_assign(row_key, std::move(row));
+    if (!IsNearAndEqual(own.get(), row_key, bytes) || ORRERY_MUTATION("equal-rows-need-room"))
+      new_bytes_ += row_key.size() + bytes.size();
     last = &row_key;
   }
   sent_.Add(range);

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "orrery/base/status.h"
@@ -54,6 +55,8 @@ class MergeTree final : public RowWatch {
   SlotImage& image() { return image_; }
   /// The ranges for which image() has all rows. Everywhere else, our rows are the same as the image's.
   std::vector<KeyRange> where() const { return sent_.ranges(); }
+  /// About the size of the rows that have arrived since the last call, and differ from ours.
+  size_t TakeNewBytes() { return std::exchange(new_bytes_, 0); }
   uint64_t rows_equal() const { return rows_equal_; }
   const Status& status() const { return status_; }
 
@@ -84,6 +87,7 @@ class MergeTree final : public RowWatch {
   std::vector<Want> asked_;
   uint32_t step_ = 0;
   uint64_t rows_equal_ = 0;
+  size_t new_bytes_ = 0;
   Status status_;
 };
 

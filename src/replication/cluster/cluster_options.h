@@ -68,6 +68,8 @@ struct ClusterHooks {
   std::function<void(NodeId to, std::string bytes)> send_committed;
   std::function<bool()> has_data;
   std::function<bool()> is_catching_up = [] { return false; };
+  /// Whether some slot stays behind, because the disk has no room for it.
+  std::function<bool()> lacks_room = [] { return false; };
   /// Whether any loop of the cluster is at long work (Patience).
   std::function<bool()> has_long_work = [] { return false; };
   /// Counts what a leaving node still has to hand over: placements, slots not dropped yet, and hints.

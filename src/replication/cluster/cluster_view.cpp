@@ -34,7 +34,7 @@ bool ClusterView::FindLackOfRoom() const {
   size_t with_room = 0;
   bool is_any_crowded = false;
   for (const membership::Member& member : members) {
-    if (!IsAlive(member.id) || member.state != membership::MemberState::kUp || member.weight == 0) continue;
+    if (!IsAlive(member.id) || !member.HasShare()) continue;
     const DiskState disk = HasRoom(member.id) ? DiskState::kOk : disks.at(member.id);
     if (disk == DiskState::kFull) return true;
     with_room += disk == DiskState::kOk ? 1 : 0;

@@ -74,6 +74,8 @@ Rank RoleKeeper::WantedRank() const {
   if (is_half_linked_ && context_.options.heeds_broken_links &&
       !ORRERY_MUTATION("half-linked-nodes-coordinate"))
     return Rank::kHalfLinked;
+  // Blocking commands are not handed over, so they would wait for the room.
+  if (context_.hooks.lacks_room() && !ORRERY_MUTATION("nodes-without-room-coordinate")) return Rank::kStandby;
   const std::string& preferred = context_.options.coordinator_zone;
   return preferred.empty() || preferred == context_.options.zone ? Rank::kReady : Rank::kStandby;
 }

@@ -40,6 +40,14 @@ size_t ShardContext::W(SlotId slot, uint8_t requested) const {
   return Capped(requested, view->write_quorum, placements.PlacementCount(slot));
 }
 
+// The margin covers the time until the next try has begun.
+void ShardContext::NoteLackOfRoom(SlotId slot, uint64_t rest_us) {
+  constexpr uint64_t kMarginUs = 3'000'000;
+  if (room.lacking_slots() == 0 && log)
+    log("slot " + std::to_string(slot) + " cannot catch up until the disk has more room");
+  room.NoteLack(slot, clock->MonotonicUs() + rest_us + kMarginUs);
+}
+
 Response ShardContext::GiveBack(const Request& request) {
   if (view->Supports(kOrderedRetriesLevel) && !ORRERY_MUTATION("given-back-requests-overtaken"))
     given_back.Note(request.entry, request.slot, request.entry_request_id, PatientNowUs());

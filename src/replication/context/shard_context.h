@@ -18,6 +18,7 @@
 #include "replication/context/shard_stats.h"
 #include "replication/context/transfer_pace.h"
 #include "replication/context/work_meter.h"
+#include "replication/context/write_room.h"
 #include "replication/slots/frozen_incarnations.h"
 #include "replication/slots/given_back.h"
 #include "replication/slots/old_incarnations.h"
@@ -73,6 +74,7 @@ struct ShardContext : ShardEnvironment {
   // Collectors. Any part may report to them.
   ShardStats stats;
   WorkMeter work;
+  WriteRoom room;
   TransferPace pace{50'000};
   PruneCandidates prune_candidates;
   GivenBack given_back;  ///< by this node; see GiveBack
@@ -82,6 +84,8 @@ struct ShardContext : ShardEnvironment {
   }
   /// Whether this node's disk can take data that another node could take as well: hints and new slots.
   bool HasRoom() const { return view->HasRoom(self.node); }
+  /// The slot stays behind for lack of room, and does not try again for rest_us.
+  void NoteLackOfRoom(SlotId slot, uint64_t rest_us);
   /// The extra time that a message of this size may take, compared with a small one.
   static uint64_t TransportUs(size_t bytes) { return bytes / kBytesPerUsMin; }
   /// Must be the same on all nodes, because both ends of a link calculate with it.

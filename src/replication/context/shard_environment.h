@@ -17,7 +17,6 @@ namespace orrery::replication {
 
 class ChangeFeed;
 class WatchedKeys;
-struct NodeFill;
 
 /// A shard's identity and the services that its parts use. Constant once the Shard is constructed. The
 /// services outlive the parts.
@@ -32,7 +31,6 @@ struct ShardEnvironment {
   storage::RowObserver* observer = nullptr;
   PendingParts* pending_parts = nullptr;
   CommandExecutor* executor = nullptr;
-  const NodeFill* fill = nullptr;  ///< null: the disk sets no limit
   std::function<void(const std::string&)> log;
 
   // Owned by the Shard.

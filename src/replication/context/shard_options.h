@@ -50,6 +50,7 @@ struct ShardOptions {
   size_t row_bytes_max = size_t{1} << 30;
   size_t request_bytes_max = kRequestBytesMax;
   size_t reply_bytes_max = kReplyBytesMax;
+  size_t small_write_bytes = 1 << 20;  ///< an event or merge up to this size needs no WriteRoom
   SliceSizes slices;
   PieceSizes pieces;
   storage::ChunkSizes chunks;

@@ -1,34 +1,62 @@
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
+#include <functional>
+#include <map>
 
-#include "orrery/base/marks.h"
+#include "orrery/base/slot.h"
 #include "orrery/replication/eviction.h"
-#include "replication/context/shard_environment.h"
 
 namespace orrery::replication {
 
-/// The most bytes that one write may have, so that it cannot fill the disk before the reserve stops the
-/// writers. Each home would fail on it, and then again while it catches up. Only this node's disk is known
-/// here.
+/// Keeps large writes from filling the disk before the reserve stops the writers. A large event or merge
+/// first takes its room from what the node has, and gives it back when it is written. Without room, a command
+/// is refused, and a home stays behind in that slot. One per loop.
 class WriteRoom {
  public:
-  explicit WriteRoom(const ShardEnvironment& environment) {
-    if (environment.fill != nullptr && !ORRERY_MUTATION("writes-of-any-size-fit"))
-      free_bytes_ = environment.fill->disk_free.load(std::memory_order_relaxed);
-  }
+  /// Sets no limit.
+  WriteRoom() = default;
+  /// node: may be null, which sets no limit. Writes of up to small_bytes take no room.
+  WriteRoom(NodeFill* node, uint64_t small_bytes) : node_(node), small_bytes_(small_bytes) {}
 
-  /// A large event is stored as pieces and then as rows, each in the log and then in a table file.
-  uint64_t ForCommand() const { return std::max(free_bytes_ / 4, kBytesMin); }
+  /// The most bytes that a command may write. Less than would fit now, because the room may shrink
+  /// until all homes have it.
+  uint64_t ForCommand(SlotId slot) const;
   /// Half as much, because the commit record holds a second copy.
-  uint64_t ForTransaction() const { return std::max(free_bytes_ / 8, kBytesMin); }
+  uint64_t ForTransaction() const;
+
+  /// Takes the room for a write of this size. It replaces the slot's earlier write.
+  void Take(SlotId slot, uint64_t bytes) {
+    if (IsLarge(bytes)) SetTaken(slot, RoomFor(bytes));
+  }
+  /// The same, but returns false and takes nothing if the node lacks the room.
+  bool TryTake(SlotId slot, uint64_t bytes) { return !IsLarge(bytes) || TryTakeLarge(slot, bytes); }
+
+  /// The slot stays behind for lack of room. It counts as lacking until then, or until EndLack.
+  void NoteLack(SlotId slot, uint64_t until_us) { lacking_until_us_[slot] = until_us; }
+  void EndLack(SlotId slot) { lacking_until_us_.erase(slot); }
+  bool Lacks(SlotId slot) const { return lacking_until_us_.contains(slot); }
+  size_t lacking_slots() const { return lacking_until_us_.size(); }
+
+  /// Gives back the room of the slots that are no longer writing. While a slot lacks room, asks the node to
+  /// free the space of deleted data.
+  void Tick(uint64_t now_us, const std::function<bool(SlotId)>& is_writing);
 
  private:
-  /// Ordinary deletions must work on a full disk.
-  static constexpr uint64_t kBytesMin = uint64_t{1} << 20;
+  /// A large write is stored as pieces and then as rows, or in the log and then in a table file.
+  static uint64_t RoomFor(uint64_t bytes) { return bytes / 2 * 5; }
 
-  uint64_t free_bytes_ = UINT64_MAX;
+  bool IsLarge(uint64_t bytes) const { return bytes > small_bytes_ && node_ != nullptr; }
+  bool TryTakeLarge(SlotId slot, uint64_t bytes);
+  /// Returns what the whole node has taken now.
+  uint64_t SetTaken(SlotId slot, uint64_t room);
+  /// own: the part of the taken room that counts as free.
+  uint64_t CommandBytes(uint64_t own) const;
+
+  NodeFill* node_ = nullptr;
+  uint64_t small_bytes_ = 0;
+  std::map<SlotId, uint64_t> taken_;
+  std::map<SlotId, uint64_t> lacking_until_us_;
 };
 
 }  // namespace orrery::replication

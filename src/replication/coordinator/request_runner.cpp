@@ -7,7 +7,6 @@
 #include "orrery/replication/internal_request.h"
 #include "orrery/storage/row_key.h"
 #include "replication/context/heavy_share.h"
-#include "replication/context/write_room.h"
 #include "replication/coordinator/change_feed.h"
 #include "replication/coordinator/receipts.h"
 #include "replication/coordinator/request_rows.h"
@@ -196,9 +195,9 @@ void RequestRunner::ExecuteCommand(Execution* execution, storage::Transaction* t
 }
 
 void RequestRunner::RefuseWithoutRoom(Execution* execution) const {
-  const uint64_t room = WriteRoom(context_).ForCommand();
-  if (!execution->has_event || room >= context_.options.event_bytes_max) return;
-  if (ContentBytesOf(execution->event) <= room) return;
+  if (!execution->has_event) return;
+  const uint64_t room = context_.room.ForCommand(execution->event.slot);
+  if (room >= context_.options.event_bytes_max || ContentBytesOf(execution->event) <= room) return;
   if (execution->pending != nullptr && MakesRoom(execution->pending->request)) return;
   execution->status = Status::Refused(NoRoomFor(room).reply);
   execution->has_event = false;
@@ -209,6 +208,7 @@ void RequestRunner::PackIfLarge(Execution* execution) {
   execution->Pack(context_.options, &long_commands_);
   if (!execution->status.ok()) return;
   execution->step_bytes += execution->packed->bytes.size();
+  context_.room.Take(execution->event.slot, execution->packed->bytes.size());
   while (long_commands_.can_pause() && !context_.slots->StoreAhead(execution->packed)) long_commands_.Take();
 }
 
@@ -348,6 +348,7 @@ AppliedEvent RequestRunner::ApplyEvent(const Execution& execution, const messagi
     const size_t bytes = alone ? ContentBytesOf(event) : encoded->bytes.size();
     applied.status = CheckSizes(context_.options, bytes, execution.rows);
     if (!applied.status.ok()) return;
+    context_.room.Take(slot->id, bytes);
     applied.status = execution.packed != nullptr ? context_.slots->Apply(encoded)
                                                  : context_.slots->ApplyOwn(event, execution.rows, encoded);
   });

@@ -222,6 +222,8 @@ void HintService::OnHintOffer(NodeId from, const HintOfferMessage& message) {
   if (!context_.IsHome(message.slot)) return;
   const SlotReplica& replica = context_.slots->At(message.slot);
   if (replica.is_aside()) return;
+  // The sender would repeat the dropped event at once.
+  if (context_.room.Lacks(message.slot) && !ORRERY_MUTATION("hints-wanted-without-room")) return;
   // The answer leaves after the commit. By then, committed events are on disk with `appendfsync always`, but
   // perhaps not with `everysec`. With `no`, this is unknown, so committed events count as being on disk.
   const bool mistaken = ORRERY_MUTATION("hints-dropped-on-unsynced-clock");

@@ -162,7 +162,7 @@ double Evictor::RoomInFlight() const {
 
 void Evictor::Tick() {
   if (!is_on()) return;
-  if (parts_.catch_up->is_busy() || !context_.view->is_compared) meter_.NoteBehind();
+  if (parts_.catch_up->is_advancing() || !context_.view->is_compared) meter_.NoteBehind();
   meter_.Tick();
   FindOwnSlots();
   is_resting_ = false;

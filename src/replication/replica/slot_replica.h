@@ -101,6 +101,10 @@ class SlotReplica {
   /// Stores the next piece of an event that may come, so that BeginSlices need not store it all. Returns
   /// whether it was the last. The pieces of another event are dropped. REQUIRES: !is_unfinished().
   bool StoreAhead(const causality::EventPtr& encoded, const SliceSizes& sizes);
+  /// Whether StoreAhead has begun with this event.
+  bool HasStoredAhead(const causality::EventPtr& encoded) const {
+    return stored_ahead_ != nullptr && stored_ahead_->encoded() == encoded;
+  }
   /// For an event that does not come after all.
   void DropStoredAhead();
   /// Calls announce for each key that the slices will change. kInvalid: the event is malformed, and nothing

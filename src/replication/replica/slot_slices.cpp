@@ -12,7 +12,7 @@ namespace orrery::replication {
 using causality::Event;
 
 bool SlotReplica::StoreAhead(const causality::EventPtr& encoded, const SliceSizes& sizes) {
-  if (stored_ahead_ != nullptr && stored_ahead_->encoded() != encoded) DropStoredAhead();
+  if (!HasStoredAhead(encoded)) DropStoredAhead();
   if (stored_ahead_ == nullptr) stored_ahead_ = std::make_unique<StoredEvent>(encoded, store_);
   return stored_ahead_->StoreNextPiece(sizes);
 }

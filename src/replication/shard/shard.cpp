@@ -24,9 +24,9 @@ ShardContext MakeContext(const ShardOptions& options, const Shard::Parts& parts,
   context.store = parts.store;
   context.observer = parts.observer;
   context.executor = parts.executor;
-  context.fill = parts.fill;
   context.log = parts.log;
   context.work = WorkMeter(parts.sign_of_life, parts.run_step);
+  context.room = WriteRoom(parts.fill, options.small_write_bytes);
   context.pace.SetTarget(options.transfer_latency_target_us);
   context.self = self;
   context.view = std::move(view);

@@ -7,7 +7,6 @@
 #include "orrery/base/marks.h"
 #include "orrery/base/sort_unique.h"
 #include "replication/context/tick.h"
-#include "replication/context/write_room.h"
 #include "replication/transactions/in_place_attempt.h"
 
 namespace orrery::replication {
@@ -76,7 +75,7 @@ void TransactionRunner::RunWithHolds(WaitingTransaction transaction) {
   if (context_.options.takes_guesses) running.options.guesses = &guesses_;
   running.options.calls_per_bundled_step = context_.options.calls_per_bundled_step;
   running.options.part_bytes_at_once = context_.options.part_bytes_at_once;
-  running.options.room_bytes = WriteRoom(context_).ForTransaction();
+  running.options.room_bytes = context_.room.ForTransaction();
   if (context_.view->Supports(kRecordPiecesLevel))
     running.options.record_piece_bytes = context_.options.record_piece_bytes;
   guesses_.OnTransaction();

@@ -85,7 +85,9 @@ bool TransferSource::MayBegin(NodeId from, const TransferAskMessage& ask) {
   const auto begun = handovers_.find(slot);
   const bool is_free =
       begun == handovers_.end() || (begun->second.ask.index == ask.index && !begun->second.drains_until_us);
-  return is_free && !catch_up_.Merging(slot);
+  // The target gets the rest from the other homes. Giving the slot away may be the only way to make room.
+  const bool is_resting = catch_up_.IsResting(slot) && !ORRERY_MUTATION("slots-without-room-stay");
+  return is_free && (!catch_up_.Merging(slot) || is_resting);
 }
 
 // Returns false while the record is not on disk.

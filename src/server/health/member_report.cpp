@@ -52,7 +52,9 @@ std::string EncodeReport(const MemberReport& report) {
     for (const std::string* part : {&summary->figures, &summary->slow_commands, &summary->hot_keys})
       out.PutBytes(*part);
   }
-  if (report.settings) PutSettings(*report.settings, &out);
+  if (!report.settings) return bytes;
+  PutSettings(*report.settings, &out);
+  out.PutVarint(report.disk_room);
   return bytes;
 }
 
@@ -75,6 +77,7 @@ std::optional<MemberReport> DecodeReport(std::string_view bytes) {
   }
   if (!in.ok()) return std::nullopt;
   report.settings = GetSettings(&in);
+  if (const uint64_t disk_room = in.GetVarint(); in.ok()) report.disk_room = disk_room;
   return report;
 }
 

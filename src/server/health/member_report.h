@@ -44,6 +44,7 @@ struct MemberReport {
   bool wants_summary = false;  ///< somebody looks at the sender's console
   std::optional<MemberSummary> summary{};
   std::optional<SettingValues> settings{};
+  uint64_t disk_room = UINT64_MAX;  ///< see NodeFill; is sent only with the settings
 
   bool operator==(const MemberReport&) const = default;
 };

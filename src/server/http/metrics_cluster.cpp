@@ -29,6 +29,7 @@ constexpr DynamoFigure kDynamoFigures[] = {
     {"merges_done", "orrery_merges_total", "Slots brought up to date by comparing rows with another home."},
     {"merge_rows", "orrery_merge_rows_total", "Rows received in merges."},
     {"merge_bytes", "orrery_merge_bytes_total", "Bytes received in merges."},
+    {"slots_without_room", "orrery_slots_without_room", "Slots that need room on the disk to catch up."},
     {"digest_mismatches", "orrery_digest_mismatches_total",
      "Times that copies differed although they should not."},
     {"corrupt_slots", "orrery_slots_damaged_total", "Slots found damaged."},

@@ -48,6 +48,12 @@ uint64_t DiskWatch::Look(const Config& config) {
   return std::clamp(above / kFastBytesPerUs, kLookAtDiskUsMin, kLookAtDiskUsMax);
 }
 
+// The rest is for the log and the flushes of all other writes.
+uint64_t DiskWatch::RoomForLargeWrites() const {
+  const uint64_t free = free_bytes_, reserve = reserve_bytes_;
+  return reserve == 0 ? UINT64_MAX : free - std::max(free / 8, std::min(reserve / 4, free / 2));
+}
+
 DiskState DiskWatch::WhoFills(const storage::DiskSpace& disk) const {
   return 2 * room_.OwnBytes() >= disk.total - disk.free ? DiskState::kFull : DiskState::kCrowded;
 }

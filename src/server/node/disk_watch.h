@@ -24,6 +24,8 @@ class DiskWatch {
   /// Whether a new incarnation should take over from this failed one. Call it about once a second.
   bool MayStartAgain(const replication::ClusterView& view, uint64_t now_us);
 
+  /// As of the last Look. UINT64_MAX if the reserve is turned off, or the disk cannot be measured.
+  uint64_t RoomForLargeWrites() const;
   replication::DiskState state() const { return state_.load(std::memory_order_relaxed); }
   /// As of the last Look. Thread-safe.
   DiskFacts facts() const { return {state(), total_bytes_, free_bytes_, reserve_bytes_}; }

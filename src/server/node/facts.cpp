@@ -33,6 +33,7 @@ void WriteCounters(NodeLoop& loop, LoopFacts* facts) {
                      {"merge_rows", stats.merge_rows},
                      {"merge_rows_equal", stats.merge_rows_equal},
                      {"merge_bytes", stats.merge_bytes},
+                     {"slots_without_room", shard.context().room.lacking_slots()},
                      {"lives_closed", stats.incarnations_pruned},
                      {"digest_mismatches", stats.digest_mismatches},
                      {"corrupt_slots", stats.corrupt_slots},

@@ -86,6 +86,7 @@ void HealthWatch::Measure() {
   const auto lags = [](const LinkFacts& link) { return link.queued_bytes > kQueuedBytesOfLag; };
   own.is_catching_up = shared_.Load().is_catching_up || std::ranges::any_of(facts.links, lags);
   NoteHints(facts);
+  NoteDiskRoom();
   history_.Observe(next_, first.loop().WallMs());
   next_.events = history_.events();
 }
@@ -103,6 +104,17 @@ void HealthWatch::NoteHints(const LoopFacts& facts) {
     hints_since_us_[hints.home] = since_us;
     next_.hints_since_us = std::min(since_us, next_.hints_since_us.value_or(since_us));
   }
+}
+
+// A crowded member causes no refusals, as with the reserve.
+void HealthWatch::NoteDiskRoom() {
+  uint64_t least = UINT64_MAX;
+  for (const auto& [id, peer] : next_.peers) {
+    const membership::Member* member = next_.view->Find(id);
+    if (member != nullptr && member->HasShare() && next_.view->HasRoom(id))
+      least = std::min(least, peer.report.disk_room);
+  }
+  shared_.fill.peer_disk_room = least;
 }
 
 void HealthWatch::Publish() {
@@ -135,7 +147,8 @@ void HealthWatch::SendReports() {
                         .unix_us = first.loop().UnixTimeUs(),
                         .wants_summary = first.loop().MonotonicUs() < server_->watched_until_us,
                         .summary = gets_summary ? summary : std::nullopt,
-                        .settings = reported_settings_};
+                        .settings = reported_settings_,
+                        .disk_room = shared_.fill.disk_room};
     if (heard != next_.peers.end()) {
       report.echoed_us = heard->second.report.sent_us;
       report.held_us = report.sent_us - heard->second.received_us;

@@ -13,7 +13,7 @@ namespace orrery::server {
 struct NodeShared;
 struct ServerState;
 
-/// Exchanges MemberReports with the other members, and publishes the NodeHealth. Nothing else depends on the
+/// Exchanges MemberReports with the other members, and publishes the NodeHealth. No data depends on the
 /// reports, so an older node may ignore them. Used on the first loop, unless noted.
 class HealthWatch {
  public:
@@ -36,6 +36,7 @@ class HealthWatch {
   void Tick();
   void Measure();
   void NoteHints(const LoopFacts& facts);
+  void NoteDiskRoom();
   void Publish();
   void SendReports();
   std::optional<MemberSummary> SummaryIfDue();

@@ -113,6 +113,7 @@ replication::ClusterHooks Node::ControlHooks() {
   };
   hooks.has_data = [this] { return shared_.has_data.load(std::memory_order_relaxed); };
   hooks.is_catching_up = [this] { return shared_.Load().is_catching_up; };
+  hooks.lacks_room = [this] { return LacksRoom(); };
   hooks.has_long_work = [this] { return first().opened() && first().shard().context().patience.is_slow(); };
   hooks.holdings = [this] { return shared_.Load().holdings; };
   hooks.requests = [this] { return shared_.Load().requests; };
@@ -244,13 +245,16 @@ void Node::UpdateEvictionGate() {
 void Node::WatchDisk() {
   const ConfigPtr config = shared_.config->Get();
   shared_.first_loop().After(disk_watch_.Look(*config), [this] { WatchDisk(); });
-  const DiskFacts disk = disk_watch_.facts();
-  shared_.fill.disk_free = disk.reserve_bytes == 0 ? UINT64_MAX : disk.free_bytes;
+  shared_.fill.disk_room = disk_watch_.RoomForLargeWrites();
   LimitToDisk(*config);
   LimitFiles(*config);
   shared_.machine->disk().SetShortOfRoom(disk_watch_.state() != replication::DiskState::kOk ||
-                                         disk_limit_.is_pressed());
+                                         disk_limit_.is_pressed() || LacksRoom());
   control_->SetDiskState(disk_watch_.state());
+}
+
+bool Node::LacksRoom() const {
+  return shared_.first_loop().MonotonicUs() < shared_.fill.wants_room_until_us;
 }
 
 void Node::LimitFiles(const Config& config) {

@@ -69,6 +69,7 @@ class Node {
   void Heartbeat();
   void UpdateEvictionGate();
   void WatchDisk();
+  bool LacksRoom() const;
   void LimitFiles(const Config& config);
   uint64_t MeasureFiles() const;
   void LimitToDisk(const Config& config);

@@ -135,24 +135,5 @@ TEST(NodeScenario, ResetOfANodeThatHasLeftEndsIt) {
   EXPECT_EQ(s.Do(stays, 'b', "INCR"), ":2\r\n");
 }
 
-// Regression: one large write filled the disks of all homes, although each had more than its reserve.
-TEST(NodeScenario, WriteThatTheDiskCannotHoldIsRefused) {
-  Options options = Scenario::Sizes();
-  options.slots = 2;
-  Scenario s(options);
-  for (const size_t node : {s.home(0), s.away(0)})
-    s.cluster().node(node).machine().ShowDiskSpace({.total = 16 << 20, .free = 8 << 20});
-  s.RunFor(kNoticedUs);
-  const auto tagged = [&](const std::string& name) { return name + s.Key('a'); };
-  const std::string too_large(2200 << 10, 'v'), large(1100 << 10, 'v');
-  EXPECT_THAT(Ask(s, s.away(1), {"SET", tagged("1"), too_large}), StartsWith("-OOM"));
-  EXPECT_EQ(Ask(s, s.away(1), {"SET", tagged("2"), large}), "+OK\r\n");
-  // A transaction needs twice the room.
-  const std::string far = "3" + s.cluster().KeysOf(s.cluster().slots().back())[0];
-  EXPECT_THAT(Ask(s, s.away(0), {"RENAME", tagged("2"), far}), StartsWith("-OOM"));
-  EXPECT_EQ(Ask(s, s.away(0), {"EXISTS", tagged("1"), far}), ":0\r\n");
-  EXPECT_EQ(Ask(s, s.away(0), {"DEL", tagged("2")}), ":1\r\n");
-}
-
 }  // namespace
 }  // namespace orrery::simulation
