@@ -28,7 +28,7 @@ class VictimFinder final : public replication::VictimSource {
   }
   void Sample(storage::Transaction* transaction, size_t count,
               std::vector<replication::Victim>* victims) override;
-  uint64_t BytesOf(storage::Transaction* transaction, const replication::Victim& victim) const override;
+  void Weigh(storage::Transaction* transaction, replication::Victim* victim) const override;
   std::string ArgumentFor(const replication::Victim& victim) const override;
 
  private:

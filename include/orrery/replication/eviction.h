@@ -21,7 +21,10 @@ struct Victim {
   SlotId slot = 0;
   std::string key_prefix;
   uint64_t used_ms = 0;  ///< if the key is used after this time, it stays
-  uint64_t bytes = 0;    ///< set once it is chosen
+  // Set once it is chosen.
+  uint64_t bytes = 0;     ///< about as many as its removal frees
+  uint64_t elements = 0;  ///< of a collection
+  uint64_t cost = 0;      ///< of its removal, in bytes
 };
 
 struct KeyTally {
@@ -43,8 +46,8 @@ class VictimSource {
   virtual uint64_t EvictableIn(SlotId slot) const = 0;
   /// Adds up to `count` keys of the transaction's slot. In the long run, each key has its turn.
   virtual void Sample(storage::Transaction* transaction, size_t count, std::vector<Victim>* victims) = 0;
-  /// About how many bytes the key's removal frees.
-  virtual uint64_t BytesOf(storage::Transaction* transaction, const Victim& victim) const = 0;
+  /// Sets its bytes and elements.
+  virtual void Weigh(storage::Transaction* transaction, Victim* victim) const = 0;
   /// The victim as an argument of InternalRequest::kEvict.
   virtual std::string ArgumentFor(const Victim& victim) const = 0;
 };

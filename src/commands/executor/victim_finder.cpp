@@ -105,13 +105,15 @@ void VictimFinder::Rank(storage::Transaction* transaction, Victim* victim) {
   victim->worth = usage_.Worth(*use);
 }
 
-uint64_t VictimFinder::BytesOf(storage::Transaction* transaction, const Victim& victim) const {
-  const auto key = KeyOfPrefix(transaction, victim.key_prefix);
-  if (!key) return 0;
-  const std::string row_key = victim.key_prefix + static_cast<char>(storage::RowTag::kString);
+void VictimFinder::Weigh(storage::Transaction* transaction, Victim* victim) const {
+  const auto key = KeyOfPrefix(transaction, victim->key_prefix);
+  if (!key) return;
+  const std::string row_key = victim->key_prefix + static_cast<char>(storage::RowTag::kString);
   const causality::Row& row = transaction->Get(row_key);
-  const bool is_one_row = key->type() <= types::KeyType::kString && !row.HasChunkedValue();
-  return is_one_row ? storage::LogicalBytes(row_key, row) : key->StoredBytes();
+  const bool is_collection = key->type() > types::KeyType::kString;
+  victim->bytes =
+      is_collection || row.HasChunkedValue() ? key->StoredBytes() : storage::LogicalBytes(row_key, row);
+  if (is_collection) victim->elements = key->Elements();
 }
 
 std::string VictimFinder::ArgumentFor(const Victim& victim) const {

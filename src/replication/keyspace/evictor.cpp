@@ -160,6 +160,13 @@ double Evictor::RoomInFlight() const {
   return static_cast<double>(context_.options.slices.slice * EventWork::kBytesPerStep) - bytes_ahead_;
 }
 
+// Small elements take longer to erase than their bytes show. What growth has asked for must not wait for
+// that.
+uint64_t Evictor::CostOf(const Victim& victim) const {
+  if (bytes_ahead_ < 0 || ORRERY_MUTATION("victims-weighed-by-bytes")) return victim.bytes;
+  return std::max(victim.bytes, victim.elements * EventWork::kBytesPerStep);
+}
+
 void Evictor::Tick() {
   if (!is_on()) return;
   if (parts_.catch_up->is_advancing() || !context_.view->is_compared) meter_.NoteBehind();
@@ -304,8 +311,9 @@ std::vector<Victim> Evictor::Choose(NodeId node, Home* home) {
   while (victims.size() < std::min(count, pool_.size()) && home->IsOwed() && RoomInFlight() > 0) {
     Victim& victim = victims.emplace_back(std::move(pool_[victims.size()]));
     storage::Transaction transaction = Look(victim.slot);
-    victim.bytes = parts_.victims->BytesOf(&transaction, victim);
-    bytes_ahead_ += static_cast<double>(victim.bytes);
+    parts_.victims->Weigh(&transaction, &victim);
+    victim.cost = CostOf(victim);
+    bytes_ahead_ += static_cast<double>(victim.cost);
     ForHomes(context_.Homes(victim.slot),
              [&](Home* each) { each->debt -= static_cast<double>(victim.bytes); });
   }
@@ -320,10 +328,11 @@ void Evictor::Evict(std::span<const Victim> victims) {
   Request request;
   request.slot = slot;
   BeginInternalRequest(InternalRequest::kEvict, &request);
-  uint64_t bytes = 0;
+  uint64_t bytes = 0, cost = 0;
   for (const Victim& victim : victims) {
     request.args.Append(parts_.victims->ArgumentFor(victim));
     bytes += victim.bytes;
+    cost += victim.cost;
   }
   // Other policies need no read: a write that the eviction has not seen survives it.
   if (settings_.policy.is_volatile && !ORRERY_MUTATION("volatile-keys-evicted-without-a-read"))
@@ -333,9 +342,10 @@ void Evictor::Evict(std::span<const Victim> victims) {
     request.write_quorum = static_cast<uint8_t>(copies);
   evicting_.insert(slot);
   ForHomes(context_.Homes(slot), [&](Home* home) { home->bytes_in_flight += bytes; });
-  auto on_response = [this, slot, bytes, count = victims.size(), tick = ticks_](const Response& response) {
+  auto on_response = [this, slot, bytes, cost, count = victims.size(),
+                      tick = ticks_](const Response& response) {
     evicting_.erase(slot);
-    if (tick == ticks_) bytes_ahead_ -= static_cast<double>(bytes);
+    if (tick == ticks_) bytes_ahead_ -= static_cast<double>(cost);
     const std::optional<int64_t> spared = VictimsSpared(response);
     const double not_freed =
         static_cast<double>(bytes) * static_cast<double>(spared.value_or(0)) / static_cast<double>(count);

@@ -89,6 +89,7 @@ class Evictor {
 
   /// In bytes.
   double RoomInFlight() const;
+  uint64_t CostOf(const Victim& victim) const;
   void PayDebts();
   void Sample(const Home& home, size_t count);
   std::vector<Victim> Choose(NodeId node, Home* home);

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "simulation/scenarios/scenario.h"
+#include "simulation/scenarios/long_work_scenario.h"
 
 namespace orrery::simulation {
 namespace {
@@ -56,6 +56,17 @@ class Cache : public Scenario {
   }
   uint64_t BytesAt(size_t node) { return cluster().node(node).loop(0).shared().fill.bytes; }
   uint64_t KeysAt(size_t node) { return cluster().node(node).ShardOf(slot()).slots().At(slot()).row_count(); }
+  /// Of the rows of the slot's coordinator.
+  void WatchRemovals() {
+    cluster().node(home(0)).machine().loop(0).OnTurnEnd([this, rows = KeysAt(home(0))]() mutable {
+      const uint64_t before = std::exchange(rows, KeysAt(home(0)));
+      if (rows < before) most_removed_per_turn_ = std::max(most_removed_per_turn_, before - rows);
+    });
+  }
+  uint64_t most_removed_per_turn() const { return most_removed_per_turn_; }
+
+ private:
+  uint64_t most_removed_per_turn_ = 0;
 };
 
 TEST(EvictionScenario, CoordinatorEvictsForAnotherHomeThatIsFull) {
@@ -177,15 +188,11 @@ TEST(EvictionScenario, LoweredLimitIsReachedInSteps) {
   s.Configure("allkeys-lru", "0");
   s.Fill(0, 0, 100);
   s.RunFor(kNoticedUs);
-  uint64_t keys = s.KeysAt(s.home(0)), most_per_turn = 0;
-  s.cluster().node(s.home(0)).machine().loop(0).OnTurnEnd([&] {
-    const uint64_t before = std::exchange(keys, s.KeysAt(s.home(0)));
-    if (keys < before) most_per_turn = std::max(most_per_turn, before - keys);
-  });
+  s.WatchRemovals();
   s.Configure("allkeys-lru", "10000");
   s.RunFor(1'000'000);
-  EXPECT_LT(keys, 10u);
-  EXPECT_EQ(most_per_turn, 2u);
+  EXPECT_LT(s.KeysAt(s.home(0)), 10u);
+  EXPECT_EQ(s.most_removed_per_turn(), 2u);
 
   // The other homes do not report what they add far below the limit.
   s.Configure("allkeys-lru", "1000000");
@@ -193,8 +200,22 @@ TEST(EvictionScenario, LoweredLimitIsReachedInSteps) {
   s.Fill(0, 100, 100);
   s.Configure("allkeys-lru", "10000");
   s.RunFor(1'000'000);
-  EXPECT_LT(keys, 10u);
-  EXPECT_EQ(most_per_turn, 2u);
+  EXPECT_LT(s.KeysAt(s.home(0)), 10u);
+  EXPECT_EQ(s.most_removed_per_turn(), 2u);
+}
+
+TEST(EvictionScenario, SetsOfSmallMembersGoInSmallerSteps) {
+  Options options = Cache::ThreeNodes();
+  options.shard.slices.slice = 32;  // room for the members of two sets, or for the bytes of many
+  Cache s(options);
+  s.Configure("allkeys-lru", "0");
+  for (int i = 0; i < 40; ++i) s.At(0, WithMembers("SADD", s.Name(i), 20));
+  s.RunFor(kNoticedUs);
+  s.WatchRemovals();
+  s.Configure("allkeys-lru", "10000");
+  s.RunFor(1'000'000);
+  EXPECT_LE(s.BytesAt(0), 10'000u);
+  EXPECT_LT(s.most_removed_per_turn(), 3 * 20u);
 }
 
 // Regression: a home that rose above its limit and fell far below it between two ticks never reported the
