@@ -394,8 +394,7 @@ void Checkers::CheckReply(Operation* operation) {
     return;
   }
   // The coordinator has dropped the event.
-  if (operation->response->reply.starts_with("-OOM command not allowed when it writes"))
-    return operation->executions.clear();
+  if (replication::IsNoRoom(*operation->response)) return operation->executions.clear();
   ++acknowledged_count_;
   if (operation->traits.blocks && !operation->response->reply.starts_with('*'))
     return;  // the reply only tells the client to ask again, or to wait at another node

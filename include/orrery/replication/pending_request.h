@@ -35,7 +35,7 @@ class PendingRequest {
       ResponseCarrier* const way_back = std::exchange(pending->carrier, nullptr);
       return way_back->CarryBack(std::move(pending));
     }
-    if (pending->may_be_applied && pending->response.outcome != Outcome::kReply)
+    if (pending->may_be_applied && MayDenyAnEarlierTry(pending->response))
       pending->response = {Outcome::kUnknown, ""};
     pending->CallBack();
   }

@@ -165,6 +165,9 @@ inline Response TransactionTooLarge(size_t bytes_max) {
 }
 /// For a command or transaction that writes more than the disk has room for.
 Response NoRoomFor(size_t bytes_max);
+bool IsNoRoom(const Response& response);
+/// Whether this is a refusal that another coordinator, or an earlier try, need not have given.
+bool MayDenyAnEarlierTry(const Response& response);
 inline constexpr size_t kRequestBytesMax = size_t{2} << 30;
 /// For a request that is too large, with the rows that it needs of other slots.
 Response RequestTooLarge(size_t bytes_max);

@@ -13,11 +13,17 @@ constexpr uint64_t kCommandBytesMin = uint64_t{1} << 20;
 // Several ticks.
 constexpr uint64_t kWishUs = 1'000'000;
 
+// A write is committed before its flush has taken its room, and before the disk is measured again.
+uint64_t TicksToFlush(uint64_t room) {
+  constexpr uint64_t kRoomPerTick = uint64_t{4} << 20, kTicksMax = 30;
+  return ORRERY_MUTATION("room-given-back-before-the-flush") ? 0 : std::min(room / kRoomPerTick, kTicksMax);
+}
+
 }  // namespace
 
 uint64_t WriteRoom::ForCommand(SlotId slot) const {
   const auto own = taken_.find(slot);
-  return std::max(CommandBytes(own == taken_.end() ? 0 : own->second), kCommandBytesMin);
+  return std::max(CommandBytes(own == taken_.end() ? 0 : own->second.room), kCommandBytesMin);
 }
 
 uint64_t WriteRoom::ForTransaction() const {
@@ -40,16 +46,25 @@ bool WriteRoom::TryTakeLarge(SlotId slot, uint64_t bytes) {
   return false;
 }
 
+bool WriteRoom::TryTakeForCommand(SlotId slot, uint64_t bytes) {
+  if (!ORRERY_MUTATION("commands-take-their-room-late")) Take(slot, bytes);
+  if (bytes <= ForCommand(slot)) return true;
+  SetTaken(slot, 0);
+  return false;
+}
+
 uint64_t WriteRoom::SetTaken(SlotId slot, uint64_t room) {
-  return node_->disk_room_taken += room - std::exchange(taken_[slot], room);  // modulo 2^64
+  return node_->disk_room_taken += room - std::exchange(taken_[slot], {room}).room;  // modulo 2^64
 }
 
 void WriteRoom::Tick(uint64_t now_us, const std::function<bool(SlotId)>& is_writing) {
   for (auto it = taken_.begin(); it != taken_.end();) {
-    if (is_writing(it->first) || ORRERY_MUTATION("room-never-given-back")) {
+    Taken& taken = it->second;
+    taken.idle_ticks = is_writing(it->first) ? 0 : taken.idle_ticks + 1;
+    if (taken.idle_ticks <= TicksToFlush(taken.room) || ORRERY_MUTATION("room-never-given-back")) {
       ++it;
     } else {
-      node_->disk_room_taken -= it->second;
+      node_->disk_room_taken -= taken.room;
       it = taken_.erase(it);
     }
   }

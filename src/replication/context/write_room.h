@@ -31,6 +31,8 @@ class WriteRoom {
   }
   /// The same, but returns false and takes nothing if the node lacks the room.
   bool TryTake(SlotId slot, uint64_t bytes) { return !IsLarge(bytes) || TryTakeLarge(slot, bytes); }
+  /// Like TryTake, but with the limit of ForCommand.
+  bool TryTakeForCommand(SlotId slot, uint64_t bytes);
 
   /// The slot stays behind for lack of room. It counts as lacking until then, or until EndLack.
   void NoteLack(SlotId slot, uint64_t until_us) { lacking_until_us_[slot] = until_us; }
@@ -38,11 +40,16 @@ class WriteRoom {
   bool Lacks(SlotId slot) const { return lacking_until_us_.contains(slot); }
   size_t lacking_slots() const { return lacking_until_us_.size(); }
 
-  /// Gives back the room of the slots that are no longer writing. While a slot lacks room, asks the node to
+  /// Gives back the room of the slots that have ended their writes. While a slot lacks room, asks the node to
   /// free the space of deleted data.
   void Tick(uint64_t now_us, const std::function<bool(SlotId)>& is_writing);
 
  private:
+  struct Taken {
+    uint64_t room = 0;
+    uint64_t idle_ticks = 0;  ///< since the slot has written
+  };
+
   /// A large write is stored as pieces and then as rows, or in the log and then in a table file.
   static uint64_t RoomFor(uint64_t bytes) { return bytes / 2 * 5; }
 
@@ -55,7 +62,7 @@ class WriteRoom {
 
   NodeFill* node_ = nullptr;
   uint64_t small_bytes_ = 0;
-  std::map<SlotId, uint64_t> taken_;
+  std::map<SlotId, Taken> taken_;
   std::map<SlotId, uint64_t> lacking_until_us_;
 };
 

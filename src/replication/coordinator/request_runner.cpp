@@ -196,10 +196,11 @@ void RequestRunner::ExecuteCommand(Execution* execution, storage::Transaction* t
 
 void RequestRunner::RefuseWithoutRoom(Execution* execution) const {
   if (!execution->has_event) return;
-  const uint64_t room = context_.room.ForCommand(execution->event.slot);
-  if (room >= context_.options.event_bytes_max || ContentBytesOf(execution->event) <= room) return;
+  const SlotId slot = execution->event.slot;
+  if (context_.room.ForCommand(slot) >= context_.options.event_bytes_max) return;
   if (execution->pending != nullptr && MakesRoom(execution->pending->request)) return;
-  execution->status = Status::Refused(NoRoomFor(room).reply);
+  if (context_.room.TryTakeForCommand(slot, ContentBytesOf(execution->event))) return;
+  execution->status = Status::Refused(NoRoomFor(context_.room.ForCommand(slot)).reply);
   execution->has_event = false;
 }
 

@@ -4,11 +4,14 @@
 #include <span>
 #include <vector>
 
+#include "orrery/base/marks.h"
 #include "orrery/base/numbers.h"
 #include "replication/protocol/step.h"
 
 namespace orrery::replication {
 namespace {
+
+constexpr char kNoRoomPrefix[] = "-OOM command not allowed when it writes more than ";
 
 // Flags in the byte of the traits: a place, a step or a tracker follows the arguments.
 constexpr uint8_t kHasPlace = 32;
@@ -169,8 +172,17 @@ Response TooLarge(std::string_view what, size_t bytes_max) {
 }
 
 Response NoRoomFor(size_t bytes_max) {
-  return {Outcome::kReply, "-OOM command not allowed when it writes more than " + std::to_string(bytes_max) +
-                               " bytes, because the disk is short of room.\r\n"};
+  return {Outcome::kReply,
+          kNoRoomPrefix + std::to_string(bytes_max) + " bytes, because the disk is short of room.\r\n"};
+}
+
+bool IsNoRoom(const Response& response) {
+  return response.reply.starts_with(kNoRoomPrefix);
+}
+
+bool MayDenyAnEarlierTry(const Response& response) {
+  return response.outcome != Outcome::kReply ||
+         (IsNoRoom(response) && !ORRERY_MUTATION("no-room-denies-an-earlier-try"));
 }
 
 Response RequestTooLarge(size_t bytes_max) {

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include <string>
+#include <vector>
 
 #include "simulation/scenarios/long_work_scenario.h"
 
@@ -29,6 +30,53 @@ TEST(DiskRoomScenario, WriteThatTheDiskCannotHoldIsRefused) {
   EXPECT_THAT(ask(s.away(0), {"RENAME", tagged("2"), far}), StartsWith("-OOM"));
   EXPECT_EQ(ask(s.away(0), {"EXISTS", tagged("1"), far}), ":0\r\n");
   EXPECT_EQ(ask(s.away(0), {"DEL", tagged("2")}), ":1\r\n");
+}
+
+TEST(DiskRoomScenario, RoomStaysTakenWhileTheValueMayBeFlushed) {
+  Scenario s;
+  s.cluster().node(s.home(0)).ShowDiskSpace({.total = 64 << 20, .free = 32 << 20});
+  s.RunFor(kNoticedUs);
+  const auto& taken = s.cluster().node(s.home(0)).loop(0).shared().fill.disk_room_taken;
+  const Call* call = s.Send(s.home(0), {"SET", "1" + s.Key('a'), std::string(7 << 20, 'v')});
+  while (taken == 0) ASSERT_TRUE(!call->reply && s.cluster().Step());
+  s.RunFor(300'000);
+  EXPECT_GT(taken, 0u);
+  s.RunFor(kNoticedUs);
+  EXPECT_EQ(taken, 0u);
+}
+
+// Regression: both commands passed the check, because each took its room only after its breaks.
+TEST(DiskRoomScenario, OnlyOneOfTwoLongCommandsGetsTheRoom) {
+  Options options = Scenario::Sizes();
+  options.nodes = options.loops = 1;
+  options.slots = 2;
+  options.shard.slices = {.unsliced_max = 1, .slice = 64};
+  options.shard.rows_between_breaks = 8;
+  Scenario s(options);
+  s.cluster().node(0).ShowDiskSpace({.total = 16 << 20, .free = 8 << 20});
+  s.RunFor(kNoticedUs);
+  std::vector<const Call*> calls;
+  for (const SlotId slot : s.cluster().slots()) {
+    Command command = {"HSET", "1" + s.cluster().KeysOf(slot)[0]};
+    for (int i = 0; i < 300; ++i) command.insert(command.end(), {std::to_string(i), std::string(5000, 'v')});
+    calls.push_back(s.Send(0, command));
+  }
+  EXPECT_THAT((std::vector{s.Await(calls[0]), s.Await(calls[1])}),
+              testing::UnorderedElementsAre(":300\r\n", StartsWith("-OOM")));
+}
+
+// Regression: the client got OOM from the second coordinator, although the first had applied the write.
+TEST(DiskRoomScenario, RepeatedWriteWithoutRoomHasAnUnknownOutcome) {
+  Scenario s;
+  s.cluster().node(s.home(1)).ShowDiskSpace({.total = 2 << 20, .free = 1 << 20});
+  s.RunFor(kNoticedUs);
+  const size_t first = s.home(0);
+  const Call* call = s.Send(s.away(0), {"SET", "1" + s.Key('a'), std::string(1100 << 10, 'v')});
+  while (s.cluster().node(first).ShardOf(s.slot()).stats().events_made == 0) ASSERT_TRUE(s.cluster().Step());
+  s.cluster().CrashNode(first, SIZE_MAX, 1000);
+  const uint64_t repeated = Times("request tried elsewhere after its coordinator was lost");
+  EXPECT_THAT(s.Await(call), StartsWith("-UNKNOWN"));
+  EXPECT_GT(Times("request tried elsewhere after its coordinator was lost"), repeated);
 }
 
 // The first home has no room for a set of kMembers.
