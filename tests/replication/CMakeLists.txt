@@ -47,7 +47,7 @@ orrery_test(replication_test
     replicator_test.cpp
     rests_test.cpp
     transfer_pace_test.cpp
-    transfer_progress_test.cpp
+    transfer_progress_test.cpp write_room_test.cpp
     turn_probes_test.cpp
     event_pacer_test.cpp
     watched_keys_test.cpp

@@ -75,7 +75,8 @@ void CatchUp::TakeEvent(NodeId from, const EventMessage& message) {
 // Our own events cannot come again.
 bool CatchUp::TakeRoomFor(NodeId from, const causality::EventPtr& event) {
   if (from == context_.self.node || context_.slots->At(event->slot).HasStoredAhead(event)) return true;
-  return context_.room.TryTake(event->slot, event->bytes.size()) || ORRERY_MUTATION("events-need-no-room");
+  return context_.room.TryTakeForEvent(event->slot, event->bytes.size()) ||
+         ORRERY_MUTATION("events-need-no-room");
 }
 
 // If the event waited for room, it would hold up the deletion that makes it needless. A merge can skip both.

@@ -154,7 +154,7 @@ void MergeRequester::Count(SlotId slot, size_t bytes) {
 // fetches all rows, but writes only the lost ones.
 bool MergeRequester::TakeRoom(SlotId slot, size_t bytes, UnderWay* merge) {
   merge->new_bytes += bytes;
-  if (context_.slots->At(slot).is_aside() || context_.room.TryTake(slot, merge->new_bytes) ||
+  if (context_.slots->At(slot).is_aside() || context_.room.TryTakeForMerge(slot, merge->new_bytes) ||
       ORRERY_MUTATION("merges-need-no-room"))
     return true;
   Rest(slot);

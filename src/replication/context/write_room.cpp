@@ -22,7 +22,7 @@ uint64_t TicksToFlush(uint64_t room) {
 }  // namespace
 
 uint64_t WriteRoom::ForCommand(SlotId slot) const {
-  const auto own = taken_.find(slot);
+  const auto own = taken_.find({slot, Kind::kEvent});
   return std::max(CommandBytes(own == taken_.end() ? 0 : own->second.room), kCommandBytesMin);
 }
 
@@ -39,28 +39,28 @@ uint64_t WriteRoom::CommandBytes(uint64_t own) const {
 }
 
 // Takes first, so that two loops cannot both get the last room.
-bool WriteRoom::TryTakeLarge(SlotId slot, uint64_t bytes) {
-  const uint64_t all = SetTaken(slot, RoomFor(bytes));
+bool WriteRoom::TryTake(Write write, uint64_t bytes) {
+  const uint64_t all = SetTaken(write, RoomFor(bytes));
   if ((ORRERY_MUTATION("each-write-gets-all-room") ? RoomFor(bytes) : all) <= node_->disk_room) return true;
-  SetTaken(slot, 0);
+  SetTaken(write, 0);
   return false;
 }
 
 bool WriteRoom::TryTakeForCommand(SlotId slot, uint64_t bytes) {
-  if (!ORRERY_MUTATION("commands-take-their-room-late")) Take(slot, bytes);
+  if (!ORRERY_MUTATION("commands-take-their-room-late")) TakeForEvent(slot, bytes);
   if (bytes <= ForCommand(slot)) return true;
-  SetTaken(slot, 0);
+  SetTaken({slot, Kind::kEvent}, 0);
   return false;
 }
 
-uint64_t WriteRoom::SetTaken(SlotId slot, uint64_t room) {
-  return node_->disk_room_taken += room - std::exchange(taken_[slot], {room}).room;  // modulo 2^64
+uint64_t WriteRoom::SetTaken(Write write, uint64_t room) {
+  return node_->disk_room_taken += room - std::exchange(taken_[write], {room}).room;  // modulo 2^64
 }
 
 void WriteRoom::Tick(uint64_t now_us, const std::function<bool(SlotId)>& is_writing) {
   for (auto it = taken_.begin(); it != taken_.end();) {
     Taken& taken = it->second;
-    taken.idle_ticks = is_writing(it->first) ? 0 : taken.idle_ticks + 1;
+    taken.idle_ticks = is_writing(it->first.first) ? 0 : taken.idle_ticks + 1;
     if (taken.idle_ticks <= TicksToFlush(taken.room) || ORRERY_MUTATION("room-never-given-back")) {
       ++it;
     } else {

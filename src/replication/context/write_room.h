@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <utility>
 
 #include "orrery/base/slot.h"
 #include "orrery/replication/eviction.h"
@@ -25,14 +26,20 @@ class WriteRoom {
   /// Half as much, because the commit record holds a second copy.
   uint64_t ForTransaction() const;
 
-  /// Takes the room for a write of this size. It replaces the slot's earlier write.
-  void Take(SlotId slot, uint64_t bytes) {
-    if (IsLarge(bytes)) SetTaken(slot, RoomFor(bytes));
+  /// Takes the room for an event of this size, in place of the slot's earlier event.
+  void TakeForEvent(SlotId slot, uint64_t bytes) {
+    if (IsLarge(bytes)) SetTaken({slot, Kind::kEvent}, RoomFor(bytes));
   }
   /// The same, but returns false and takes nothing if the node lacks the room.
-  bool TryTake(SlotId slot, uint64_t bytes) { return !IsLarge(bytes) || TryTakeLarge(slot, bytes); }
-  /// Like TryTake, but with the limit of ForCommand.
+  bool TryTakeForEvent(SlotId slot, uint64_t bytes) {
+    return !IsLarge(bytes) || TryTake({slot, Kind::kEvent}, bytes);
+  }
+  /// The same, with the limit of ForCommand.
   bool TryTakeForCommand(SlotId slot, uint64_t bytes);
+  /// bytes: all that the merge has brought so far. The slot may write an event meanwhile.
+  bool TryTakeForMerge(SlotId slot, uint64_t bytes) {
+    return !IsLarge(bytes) || TryTake({slot, Kind::kMerge}, bytes);
+  }
 
   /// The slot stays behind for lack of room. It counts as lacking until then, or until EndLack.
   void NoteLack(SlotId slot, uint64_t until_us) { lacking_until_us_[slot] = until_us; }
@@ -45,6 +52,8 @@ class WriteRoom {
   void Tick(uint64_t now_us, const std::function<bool(SlotId)>& is_writing);
 
  private:
+  enum class Kind : uint8_t { kEvent, kMerge };
+  using Write = std::pair<SlotId, Kind>;
   struct Taken {
     uint64_t room = 0;
     uint64_t idle_ticks = 0;  ///< since the slot has written
@@ -54,15 +63,15 @@ class WriteRoom {
   static uint64_t RoomFor(uint64_t bytes) { return bytes / 2 * 5; }
 
   bool IsLarge(uint64_t bytes) const { return bytes > small_bytes_ && node_ != nullptr; }
-  bool TryTakeLarge(SlotId slot, uint64_t bytes);
+  bool TryTake(Write write, uint64_t bytes);
   /// Returns what the whole node has taken now.
-  uint64_t SetTaken(SlotId slot, uint64_t room);
+  uint64_t SetTaken(Write write, uint64_t room);
   /// own: the part of the taken room that counts as free.
   uint64_t CommandBytes(uint64_t own) const;
 
   NodeFill* node_ = nullptr;
   uint64_t small_bytes_ = 0;
-  std::map<SlotId, Taken> taken_;
+  std::map<Write, Taken> taken_;
   std::map<SlotId, uint64_t> lacking_until_us_;
 };
 

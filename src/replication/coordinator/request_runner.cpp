@@ -209,7 +209,7 @@ void RequestRunner::PackIfLarge(Execution* execution) {
   execution->Pack(context_.options, &long_commands_);
   if (!execution->status.ok()) return;
   execution->step_bytes += execution->packed->bytes.size();
-  context_.room.Take(execution->event.slot, execution->packed->bytes.size());
+  context_.room.TakeForEvent(execution->event.slot, execution->packed->bytes.size());
   while (long_commands_.can_pause() && !context_.slots->StoreAhead(execution->packed)) long_commands_.Take();
 }
 
@@ -349,7 +349,7 @@ AppliedEvent RequestRunner::ApplyEvent(const Execution& execution, const messagi
     const size_t bytes = alone ? ContentBytesOf(event) : encoded->bytes.size();
     applied.status = CheckSizes(context_.options, bytes, execution.rows);
     if (!applied.status.ok()) return;
-    context_.room.Take(slot->id, bytes);
+    context_.room.TakeForEvent(slot->id, bytes);
     applied.status = execution.packed != nullptr ? context_.slots->Apply(encoded)
                                                  : context_.slots->ApplyOwn(event, execution.rows, encoded);
   });
