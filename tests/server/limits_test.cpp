@@ -329,9 +329,11 @@ TEST(LimitsTest, ClientWhoseCommandArrivesDuringAStallIsNotIdle) {
 
 TEST(LimitsTest, ClientThatReadsALongReplyIsNotIdle) {
   TestServer server("timeout 2\n", 1);
-  TestClient reader(server.port(), /*receive_buffer=*/64 << 10);
   const size_t size = size_t{64} << 20;
-  reader.Send(TestClient::Encode({"echo", std::string(size, 'x')}));
+  // On a busy machine, this may take longer than the timeout.
+  const std::string request = TestClient::Encode({"echo", std::string(size, 'x')});
+  TestClient reader(server.port(), /*receive_buffer=*/64 << 10);
+  reader.Send(request);
   size_t received = reader.ReadSome().size();
   // The reader is slow until two timeouts have passed.
   for (int timeouts = 0; timeouts < 2; ++timeouts) {
