@@ -51,4 +51,5 @@ orrery_test(simulation_scale_test
 add_test(NAME simulation_mutations
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutations $<TARGET_FILE:simulate> 300
           scenarios no-commit-point voided-by-bare-dot clock-advanced-on-partial-merge)
-set_tests_properties(simulation_mutations PROPERTIES TIMEOUT 600)
+# Each needs over three minutes of a core, and shares two cores with three other tests.
+set_tests_properties(simulation_scenarios_test simulation_mutations PROPERTIES TIMEOUT 1200)
