@@ -89,8 +89,10 @@ class SlowImageScenario : public LongWorkScenario {
     for (int i = 0; i < 20; ++i) Count();
     RunFor(kNoticedUs);
   }
+  /// Begins when both links are up, because the home can keep only the events that reach it.
   void WriteDuringAMerge() {
-    RunUntil([this] { return StatsOf(home(0)).merge_bytes > 0; });
+    RunUntil(
+        [this] { return StatsOf(home(0)).merge_bytes > 0 && ShardOf(home(0)).context().linked.size() == 2; });
     while (StatsOf(home(0)).merges_done == 0 && !HasFailure()) Count();
   }
   void Count() { EXPECT_TRUE(Do(home(1), 'b', "INCR").starts_with(':')); }
