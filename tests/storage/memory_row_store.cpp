@@ -128,7 +128,7 @@ Status MemoryRowStore::Write(const PendingBatch& batch, Durability durability) {
 void MemoryRowStore::ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) {
   MakeReads(&reads, [this](DiskRead* read) {
     if (read->is_walk()) {
-      read->TakeRows(ScanCommitted(read->table, read->key, read->key).get());
+      read->TakeRows(ScanCommitted(read->table, read->key, read->start()).get());
     } else if (const auto value = ReadCommitted(read->table, read->key, 0); value.ok()) {
       read->value = *value;
       read->outcome = DiskRead::Outcome::kAll;

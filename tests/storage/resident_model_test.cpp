@@ -146,8 +146,8 @@ class ResidentModel {
     const std::string key = DrawKey();
     const DiskRead read =
         OneIn(2) ? DiskRead{kUsed[t], key} : DiskRead{kUsed[t], DrawPrefixOf(key), 1 + random_.Below(8)};
-    const bool lacks =
-        read.is_walk() ? store_->LacksStartOf(read.table, read.key) : store_->Lacks(read.table, key);
+    const bool lacks = read.is_walk() ? store_->LacksRun(read.table, read.key, key, read.rows_max)
+                                      : store_->Lacks(read.table, key);
     Expect(!lacks || store_->MayLack(LeadingSlot(key)), "what a slot may lack");
     store_->ReadSoon({read}, [](const auto& /*results*/) {});
   }

@@ -274,12 +274,17 @@ TEST_F(ResidentStoreTest, WhatWasReadAheadNeedsNoDisk) {
   PutRows(5);
   store_->ForgetCachedRows();
   const std::string prefix = WithSlot(kSlot, "row");
-  EXPECT_TRUE(store_->Lacks(Table::kRows, Key(4)) && store_->LacksStartOf(Table::kRows, prefix));
+  const auto lacks_run = [&](const std::string& from, size_t steps) {
+    return store_->LacksRun(Table::kRows, prefix, from, steps);
+  };
+  EXPECT_TRUE(store_->Lacks(Table::kRows, Key(4)) && lacks_run(prefix, 5));
   store_->ReadSoon({{Table::kRows, Key(4)}, {Table::kRows, prefix, 2}}, [](const auto& /*results*/) {});
   EXPECT_FALSE(store_->Lacks(Table::kRows, Key(4)) || store_->Lacks(Table::kRows, Key(1)));
-  EXPECT_TRUE(store_->Lacks(Table::kRows, Key(2)) && store_->LacksStartOf(Table::kRows, prefix));
+  EXPECT_TRUE(store_->Lacks(Table::kRows, Key(2)) && lacks_run(prefix, 5));
+  EXPECT_FALSE(lacks_run(Key(0), 1));
+  EXPECT_TRUE(lacks_run(Key(3), 1));
   store_->ReadSoon({{Table::kRows, prefix, 10}}, [](const auto& /*results*/) {});
-  EXPECT_FALSE(store_->LacksStartOf(Table::kRows, prefix));
+  EXPECT_FALSE(lacks_run(prefix, 5));
   for (uint64_t i = 0; i < 5; ++i) database_.CorruptValue(Table::kRows, Key(i));
   EXPECT_EQ(ReadAll(*store_, Table::kRows, prefix).size(), 5U);
 }

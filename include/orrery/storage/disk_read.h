@@ -33,20 +33,24 @@ struct DiskRead {
   /// none.
   std::string children = {};
   bool only_fills_caches = false;  ///< the outcome does not matter
+  std::string from = {};           ///< where such a walk begins, if not at its prefix
 
   Outcome outcome = Outcome::kNothing;
   std::optional<std::string> value = std::nullopt;             ///< of a single key
   std::vector<std::pair<std::string, std::string>> rows = {};  ///< of a prefix
 
   bool is_walk() const { return rows_max > 0; }
+  const std::string& start() const { return from.empty() ? key : from; }
   /// Fills in the outcome of a walk.
   void TakeRows(Cursor* cursor) {
-    for (size_t bytes = 0; cursor->Valid() && rows.size() < rows_max && bytes < bytes_max; cursor->Next()) {
+    size_t bytes = 0;
+    for (size_t i = 0; cursor->Valid() && i < rows_max && bytes < bytes_max; ++i, cursor->Next()) {
       if (cursor->value().size() > kResidentValueBytesMax) break;
-      rows.emplace_back(cursor->key(), cursor->value());
+      if (!only_fills_caches) rows.emplace_back(cursor->key(), cursor->value());
       bytes += cursor->key().size() + cursor->value().size();
     }
-    if (cursor->status().ok()) outcome = cursor->Valid() ? Outcome::kPart : Outcome::kAll;
+    if (cursor->status().ok() && !only_fills_caches)
+      outcome = cursor->Valid() ? Outcome::kPart : Outcome::kAll;
   }
 };
 

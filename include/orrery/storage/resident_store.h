@@ -151,7 +151,7 @@ class ResidentStore final : public RowStore {
                                std::string_view from = {}) const override;
   bool MayLack(SlotId slot) const override;
   bool Lacks(Table table, std::string_view key) const override;
-  bool LacksStartOf(Table table, std::string_view prefix) const override;
+  bool LacksRun(Table table, std::string_view prefix, std::string_view from, size_t steps) const override;
   /// Keeps the results in memory, unless their slot has been written to the disk meanwhile. REQUIRES: the
   /// reads are of rows or derived entries.
   void ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) override;

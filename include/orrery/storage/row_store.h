@@ -137,12 +137,15 @@ class RowStore {
                                        std::string_view from = {}) const = 0;
 
   /// Reading ahead, so that the loop need not wait for the disk. It never changes what other reads return.
-  /// MayLack is cheap. If it is false, so are Lacks and LacksStartOf for the slot's rows and index.
+  /// MayLack is cheap. If it is false, so are Lacks and LacksRun for the slot's rows and index.
   virtual bool MayLack(SlotId /*slot*/) const { return false; }
   /// Whether View would ask the disk, and ReadSoon can spare it that.
   virtual bool Lacks(Table /*table*/, std::string_view /*key*/) const { return false; }
-  /// The same for the first steps of a Scan.
-  virtual bool LacksStartOf(Table /*table*/, std::string_view /*prefix*/) const { return false; }
+  /// The same for the first steps of a Scan. REQUIRES: from >= prefix.
+  virtual bool LacksRun(Table /*table*/, std::string_view /*prefix*/, std::string_view /*from*/,
+                        size_t /*steps*/) const {
+    return false;
+  }
   /// Reads committed keys on another thread. The results have all commits before this call, and perhaps later
   /// ones. `done` runs like that of SyncSoon. REQUIRES: the caller keeps no cursor and no view of this store.
   using ReadsDone = std::function<void(std::vector<DiskRead>&&)>;

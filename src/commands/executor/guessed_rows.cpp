@@ -6,6 +6,9 @@
 
 #include "commands/batches/batch_requests.h"
 #include "commands/batches/script_session.h"
+#include "commands/handlers/internal_commands.h"
+#include "orrery/base/marks.h"
+#include "orrery/base/numbers.h"
 #include "orrery/commands/command_keys.h"
 #include "orrery/commands/command_table.h"
 #include "orrery/commands/executor.h"
@@ -22,6 +25,7 @@ using storage::RowTag;
 constexpr size_t kGuessesMax = 64;
 constexpr size_t kWholeKeyRows = 512;
 constexpr size_t kFirstKeyRows = 16;
+constexpr size_t kPageRowsMax = 2048;
 
 RowTag TagOfGroup(std::string_view group) {
   if (group == "hash") return RowTag::kHash;
@@ -61,6 +65,19 @@ storage::RowHints HintsForBatch(const replication::Request& request, const stora
   return hints;
 }
 
+uint64_t NumberIn(std::string_view argument) {
+  return static_cast<uint64_t>(ParseInteger(argument).value_or(0));
+}
+
+// 0 if the request walks no keys.
+size_t KeysOfPage(const replication::Request& request) {
+  const replication::Arguments& args = request.args;
+  if (IsInternalRequest(InternalRequest::kExport, request)) return kExportPageKeys;
+  if (!IsInternalRequest(InternalRequest::kScan, request) || args.size() < 3) return 0;
+  const bool only_counts = args[args.size() - 2] == "ACCEPT";
+  return only_counts ? 0 : NumberIn(args[2]);
+}
+
 class MissGuesser {
  public:
   MissGuesser(SlotId slot, bool has_collections, const storage::RowStore& store,
@@ -86,6 +103,21 @@ class MissGuesser {
                     [this](const DecodedStatement& one) { ForCommand(one.db, one.args); });
   }
 
+  // A page of SCAN, KEYS or an export. These ask many slots at once. The rows stay out of memory, where the
+  // walk would find them and make them count as used.
+  void ForKeys(uint8_t db, uint64_t order, size_t count) {
+    storage::DiskRead read{.key = storage::WithSlot(slot_, storage::DbPrefix(db)),
+                           .rows_max = std::min(count, kPageRowsMax) + kFirstKeyRows,
+                           .only_fills_caches = true};
+    if (order != 0) read.from = storage::WithSlot(slot_, storage::OrderPrefix(db, order));
+    if (order == 0) Want(storage::Table::kCounts, read.key);
+    for (const storage::Table table : {storage::Table::kRows, storage::Table::kIndex}) {
+      if (table == storage::Table::kIndex && !has_collections_) continue;
+      if (store_.LacksRun(table, read.key, read.start(), read.rows_max))
+        reads_.emplace_back(read).table = table;
+    }
+  }
+
  private:
   static std::string_view SummaryKey() { return std::string_view(prefix_).substr(0, prefix_.size() - 1); }
 
@@ -98,7 +130,7 @@ class MissGuesser {
   }
 
   void WantFirstRows(size_t count) {
-    if (store_.LacksStartOf(storage::Table::kRows, prefix_))
+    if (store_.LacksRun(storage::Table::kRows, prefix_, prefix_, kFirstKeyRows))
       reads_.push_back({storage::Table::kRows, prefix_, count});
   }
 
@@ -154,6 +186,8 @@ void Executor::GuessMisses(const replication::Request& request, bool slot_has_co
   if (request.args.size() < 2) return;
   MissGuesser guesser(request.slot, slot_has_collections, store, reads);
   if (IsInternalRequest(InternalRequest::kBatch, request)) return guesser.ForBatch(request.args[1]);
+  if (const size_t keys = KeysOfPage(request); keys > 0 && !ORRERY_MUTATION("keys-walked-on-the-loop"))
+    return guesser.ForKeys(request.db, NumberIn(request.args[1]), keys);
   guesser.ForCommand(request.db, ViewsOf(request.args));
 }
 

@@ -24,7 +24,6 @@ using causality::Row;
 using storage::RowTag;
 
 constexpr size_t kUsualPurgeRows = 1000;
-constexpr uint64_t kExportPageKeys = 128;
 constexpr size_t kExportPageBytes = size_t{64} << 10;
 // KEYS and DBSIZE ask for pages of this size. For the small pages of a usual SCAN, a recount costs too much.
 constexpr int64_t kRecountedPageKeysMin = 1000;

@@ -4,6 +4,8 @@
 
 namespace orrery::commands {
 
+inline constexpr uint64_t kExportPageKeys = 128;
+
 // The handlers of the internal requests that do not belong to one family of commands.
 
 /// orrery.scan order count [MATCH pattern] [TYPE type] [ACCEPT TOTAL]: [next order or 0, keys looked at,

@@ -20,7 +20,7 @@ bool IsOfStoredRow(const causality::RowChange& change) {
 }
 
 uint64_t IdOfRead(const storage::DiskRead& read) {
-  return Hash64(read.key, read.rows_max * storage::kTableCount + static_cast<uint64_t>(read.table));
+  return Hash64(read.start(), read.rows_max * storage::kTableCount + static_cast<uint64_t>(read.table));
 }
 
 }  // namespace

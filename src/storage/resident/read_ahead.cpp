@@ -36,13 +36,13 @@ bool ResidentStore::Lacks(Table table, std::string_view key) const {
   return entry != nullptr ? entry->state() == Entry::State::kPassed : !IsInEmptyGap(table, key);
 }
 
-bool ResidentStore::LacksStartOf(Table table, std::string_view prefix) const {
-  constexpr int kCheckedEntries = 16;
+bool ResidentStore::LacksRun(Table table, std::string_view prefix, std::string_view from,
+                             size_t steps) const {
   resident::Order& order = entries_->OrderOf(table, LeadingSlot(prefix));
-  auto at = order.Seek(prefix);
+  auto at = order.Seek(from);
   const auto has_entry = [&] { return at != order.entries.end() && (*at)->key().starts_with(prefix); };
-  if (order.GapBefore(at) == resident::Gap::kUnknown && !(has_entry() && (*at)->key() == prefix)) return true;
-  for (int i = 0; i < kCheckedEntries && has_entry(); ++i, ++at) {
+  if (order.GapBefore(at) == resident::Gap::kUnknown && !(has_entry() && (*at)->key() == from)) return true;
+  for (size_t i = 0; i < steps && has_entry(); ++i, ++at) {
     if ((*at)->gap == resident::Gap::kUnknown) return true;
   }
   return false;

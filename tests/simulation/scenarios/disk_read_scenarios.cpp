@@ -51,6 +51,22 @@ TEST_F(SlowReadScenario, OtherSlotsGoOn) {
   Settle();
 }
 
+// Regression: a SCAN read hundreds of slots in one turn, and on a slow disk the node was taken for dead.
+TEST_F(SlowReadScenario, WalksOfKeysWaitForTheDiskByThemselves) {
+  constexpr uint64_t kReadUs = 400'000;
+  RunFor(kNoticedUs);
+  SimNode& coordinator = cluster().node(home(0));
+  for (const Command& walk :
+       {Command{"SCAN", "0", "MATCH", "*" + Key('a')}, Command{"KEYS", "*" + Key('a')}}) {
+    coordinator.StoreOf(slot()).ForgetCachedRows();
+    coordinator.DelayReads(kReadUs);
+    const Call* call = Send(home(0), walk);
+    RunFor(kReadUs / 2);
+    EXPECT_FALSE(call->reply) << walk[0];
+    EXPECT_THAT(Await(call), testing::HasSubstr(Key('a')));
+  }
+}
+
 TEST_F(SlowReadScenario, WaitingEventsComeAgainAfterACrash) {
   const size_t node = home(2);
   cluster().CrashNode(node, SIZE_MAX, 1000);
