@@ -24,7 +24,7 @@ struct Victim {
   // Set once it is chosen.
   uint64_t bytes = 0;     ///< about as many as its removal frees
   uint64_t elements = 0;  ///< of a collection
-  uint64_t cost = 0;      ///< of its removal, in bytes
+  uint64_t cost = 0;      ///< of its removal, in bytes; 0 if growth has asked for it
 };
 
 struct KeyTally {

@@ -10,6 +10,25 @@
 #include "replication/coordinator/request_admission.h"
 
 namespace orrery::replication {
+namespace {
+
+// Whether the queue's writes add more bytes than an eviction frees. They would all run before the next one,
+// so the eviction passes them. But the growth that it pays for may be that of other slots, and never end.
+bool WouldOutrun(const PendingQueue& queue, size_t freed_bytes, uint64_t now_us) {
+  constexpr uint64_t kPassedUsMax = 1'000'000;
+  constexpr size_t kStoredBytesPerWord = 32;
+  if (queue.empty() || ORRERY_MUTATION("evictions-queue-behind-writers")) return false;
+  if (now_us > queue.front().begun_us + kPassedUsMax && !ORRERY_MUTATION("evictions-starve-writers"))
+    return false;
+  size_t added = 0;
+  for (auto at = queue.begin(); at != PendingQueue::end() && added <= freed_bytes; ++at) {
+    const Request& request = (*at).request;
+    if (request.traits.writes) added += RequestBytes(request) + kStoredBytesPerWord * request.args.size();
+  }
+  return added > freed_bytes || ORRERY_MUTATION("evictions-pass-any-queue");
+}
+
+}  // namespace
 
 CoordinatedSlot& Coordinator::At(SlotId id) {
   if (CoordinatedSlot* known = Find(id)) return *known;
@@ -173,7 +192,13 @@ void Coordinator::Enqueue(PendingPtr pending) {
     }
   }
   const bool only_needs_answers = pending->probe_id != 0 && slot.read.ready && !catch_up_.Merging(id);
-  is_back ? PutBack(&slot, std::move(pending)) : slot.queue.push_back(std::move(pending));
+  if (is_back) {
+    PutBack(&slot, std::move(pending));
+  } else if (pending->frees_bytes > 0 && WouldOutrun(slot.queue, pending->frees_bytes, now_us)) {
+    slot.queue.push_front(std::move(pending));
+  } else {
+    slot.queue.push_back(std::move(pending));
+  }
   if (only_needs_answers) {
     reads_.SendProbes(&slot);
   } else {

@@ -32,6 +32,12 @@ std::optional<int64_t> VictimsSpared(const Response& response) {
   return ParseInteger(ReplyLine(reply));
 }
 
+// Small elements take longer to erase than their bytes show.
+uint64_t CostOf(const Victim& victim) {
+  if (ORRERY_MUTATION("victims-weighed-by-bytes")) return victim.bytes;
+  return std::max(victim.bytes, victim.elements * EventWork::kBytesPerStep);
+}
+
 }  // namespace
 
 Evictor::Evictor(ShardContext* context, const Parts& parts)
@@ -43,6 +49,12 @@ Evictor::Evictor(ShardContext* context, const Parts& parts)
 
 double Evictor::Home::KeyBytes() const {
   return static_cast<double>(fill.bytes) / static_cast<double>(std::max<uint64_t>(fill.keys, 1));
+}
+
+void Evictor::Home::Pay(double bytes) {
+  debt -= bytes;
+  growth_debt -= bytes;
+  if (ORRERY_MUTATION("each-small-write-evicts-a-key")) growth_debt = std::max(growth_debt, 0.0);
 }
 
 void Evictor::Configure() {
@@ -83,6 +95,15 @@ void Evictor::OnFill(NodeId from, const FillMessage& fill) {
   UpdateVerdicts();
 }
 
+void Evictor::AfterCommit() {
+  if (!is_on()) return;
+  if (awaited_slot_ && MayEvictIn(*awaited_slot_)) {
+    awaited_slot_.reset();
+    is_resting_ = false;
+  }
+  Measure();
+}
+
 void Evictor::Measure() {
   meter_.AfterCommit(parts_.victims->CountKeys());
   Learn(context_.self.node, meter_.Measure());
@@ -116,7 +137,7 @@ void Evictor::TakeOnGrowth(uint64_t growth, Home* home) {
   const double new_debt = urgency * home->share * static_cast<double>(above_limit);
   const double debt_max = excess == 0 ? 0 : std::max(static_cast<double>(excess), home->KeyBytes());
   home->debt = std::min(home->debt + new_debt, debt_max);
-  bytes_ahead_ -= new_debt;
+  home->growth_debt = std::min(home->growth_debt + new_debt, std::max(home->debt, 0.0));
   // What has fitted only uses up what we have freed ahead.
   if (home->debt < 0)
     home->debt = std::min(home->debt + home->share * static_cast<double>(growth - above_limit), 0.0);
@@ -142,29 +163,28 @@ void Evictor::TakeOnStandingExcess(bool will_fall, Home* home) {
 }
 
 void Evictor::UpdateVerdicts() {
-  bool is_any_owed = false;
+  bool may_pay = false;
   is_out_of_room_ = context_.view->is_out_of_room;
   for (const auto& [node, home] : homes_) {
-    is_any_owed = is_any_owed || home.IsOwed();
+    may_pay = may_pay || MayPay(home);
     is_out_of_room_ = is_out_of_room_ || home.fill.is_stuck;
   }
   // A starting node may not know the settings yet, nor that its cluster must not evict.
-  has_work_ = is_any_owed && is_on() && !is_resting_ && evicting_.size() < kEvictionsInFlightMax &&
-              RoomInFlight() > 0 && context_.view->is_compared;
+  has_work_ = may_pay && is_on() && !is_resting_ && evicting_.size() < kEvictionsInFlightMax &&
+              context_.view->is_compared;
 }
 
-// Evictions must keep up with the writers. But after a limit was lowered, all the rest at once would hold up
-// the clients. Evictions of earlier ticks do not count, because they may be stuck.
+// After a limit was lowered, all the excess at once would hold up the clients. Evictions of earlier ticks do
+// not count, because they may be stuck.
 double Evictor::RoomInFlight() const {
   if (ORRERY_MUTATION("all-excess-evicted-at-once")) return HUGE_VAL;
-  return static_cast<double>(context_.options.slices.slice * EventWork::kBytesPerStep) - bytes_ahead_;
+  const uint64_t room = context_.options.slices.slice * EventWork::kBytesPerStep;
+  return static_cast<double>(room - std::min(room, cost_in_flight_));
 }
 
-// Small elements take longer to erase than their bytes show. What growth has asked for must not wait for
-// that.
-uint64_t Evictor::CostOf(const Victim& victim) const {
-  if (bytes_ahead_ < 0 || ORRERY_MUTATION("victims-weighed-by-bytes")) return victim.bytes;
-  return std::max(victim.bytes, victim.elements * EventWork::kBytesPerStep);
+// What growth has asked for needs no room, because evictions must keep up with the writers.
+bool Evictor::MayPay(const Home& home) const {
+  return home.IsOwed() && (home.growth_debt > 0 || RoomInFlight() > 0);
 }
 
 void Evictor::Tick() {
@@ -173,7 +193,8 @@ void Evictor::Tick() {
   meter_.Tick();
   FindOwnSlots();
   is_resting_ = false;
-  bytes_ahead_ = 0;
+  cost_in_flight_ = 0;
+  for (auto& [node, home] : homes_) home.growth_debt = std::max(home.growth_debt, 0.0);
   if (++ticks_ % kTicksPerStandingPeriod == 0) {
     // On a slow link, a home's report does not show our latest evictions yet.
     const bool will_fall =
@@ -229,8 +250,15 @@ void Evictor::ForHomes(std::span<const NodeId> nodes, const Change& change) {
   }
 }
 
+// Its victims would be sampled again. But a busy slot cannot wait for the response: that comes only after the
+// other homes have applied all earlier writes.
+bool Evictor::HasUnappliedEviction(SlotId slot) const {
+  const auto [first, end] = evicting_.equal_range(slot);
+  return first != end && (!std::prev(end)->second->wrote() || ORRERY_MUTATION("one-eviction-per-round-trip"));
+}
+
 bool Evictor::MayEvictIn(SlotId slot) const {
-  if (!own_slots_[slot] || evicting_.contains(slot) || context_.IsOccupied(slot)) return false;
+  if (!own_slots_[slot] || HasUnappliedEviction(slot) || context_.IsOccupied(slot)) return false;
   if (!context_.MayCoordinate(slot) || !parts_.coordinator->TakesEvents(slot)) return false;
   if (MayChangeCoordinator(context_, slot)) return false;
   if (ORRERY_MUTATION("evicted-despite-another-quorum")) return true;
@@ -255,7 +283,8 @@ storage::Transaction Evictor::Look(SlotId slot) const {
 void Evictor::PayDebts() {
   SurveyIfStale();
   const auto most_owed = std::ranges::max_element(
-      homes_, {}, [](const auto& home) { return home.second.IsOwed() ? home.second.debt : 0; });
+      homes_, {}, [this](const auto& home) { return MayPay(home.second) ? home.second.debt : 0; });
+  const bool is_for_growth = most_owed->second.growth_debt > 0;
   std::vector<Victim> victims = Choose(most_owed->first, &most_owed->second);
   if (victims.empty() && evicting_.empty()) {
     // If few keys may go, all of them may be newer than the survey.
@@ -263,14 +292,14 @@ void Evictor::PayDebts() {
     SurveyIfStale();
     victims = Choose(most_owed->first, &most_owed->second);
     // A debt that we cannot pay would keep us from the other homes.
-    if (victims.empty()) most_owed->second.debt = 0;
+    if (victims.empty()) most_owed->second.Pay(most_owed->second.debt);
   }
   is_resting_ = victims.empty();
   std::ranges::stable_sort(victims, {}, &Victim::slot);
   for (auto first = victims.begin(); first != victims.end();) {
     const auto end =
         std::find_if(first, victims.end(), [&](const Victim& v) { return v.slot != first->slot; });
-    Evict({std::exchange(first, end), end});
+    Evict({std::exchange(first, end), end}, is_for_growth);
   }
   UpdateVerdicts();
 }
@@ -300,7 +329,7 @@ std::vector<Victim> Evictor::Choose(NodeId node, Home* home) {
                              ? 1
                              : std::min<size_t>(settings_.samples, kSamplesPerTurnMax);
   const auto count_max = static_cast<double>(std::min(kVictimsPerTurnMax, kSamplesPerTurnMax / samples));
-  const double bytes = std::min(home->debt, RoomInFlight());
+  const double bytes = std::min(home->debt, std::max(home->growth_debt, 0.0) + RoomInFlight());
   const auto count = static_cast<size_t>(std::clamp(std::round(bytes / home->KeyBytes()), 1.0, count_max));
   Sample(*home, count * samples);
   const auto rank = [](const Victim& v) { return std::tie(v.worth, v.slot, v.key_prefix); };
@@ -308,14 +337,14 @@ std::vector<Victim> Evictor::Choose(NodeId node, Home* home) {
   pool_.erase(std::ranges::unique(pool_, {}, rank).begin(), pool_.end());
 
   std::vector<Victim> victims;
-  while (victims.size() < std::min(count, pool_.size()) && home->IsOwed() && RoomInFlight() > 0) {
+  while (victims.size() < std::min(count, pool_.size()) && MayPay(*home)) {
     Victim& victim = victims.emplace_back(std::move(pool_[victims.size()]));
     storage::Transaction transaction = Look(victim.slot);
     parts_.victims->Weigh(&transaction, &victim);
-    victim.cost = CostOf(victim);
-    bytes_ahead_ += static_cast<double>(victim.cost);
-    ForHomes(context_.Homes(victim.slot),
-             [&](Home* each) { each->debt -= static_cast<double>(victim.bytes); });
+    const auto freed = static_cast<double>(victim.bytes);
+    victim.cost = freed <= home->growth_debt ? 0 : CostOf(victim);
+    cost_in_flight_ += victim.cost;
+    ForHomes(context_.Homes(victim.slot), [&](Home* each) { each->Pay(freed); });
   }
   pool_.erase(pool_.begin(), pool_.begin() + static_cast<ptrdiff_t>(victims.size()));
   pool_.resize(std::min(pool_.size(), kPoolSize));
@@ -323,7 +352,7 @@ std::vector<Victim> Evictor::Choose(NodeId node, Home* home) {
 }
 
 // REQUIRES: the victims are of one slot.
-void Evictor::Evict(std::span<const Victim> victims) {
+void Evictor::Evict(std::span<const Victim> victims, bool is_for_growth) {
   const SlotId slot = victims.front().slot;
   Request request;
   request.slot = slot;
@@ -340,12 +369,13 @@ void Evictor::Evict(std::span<const Victim> victims) {
   // Clients may write with a lower quorum than the usual one.
   if (const size_t copies = ChooseParticipants(context_, slot, {}).count(); copies < context_.W(slot))
     request.write_quorum = static_cast<uint8_t>(copies);
-  evicting_.insert(slot);
+  const auto entry = evicting_.emplace(slot, nullptr);
+  awaited_slot_ = slot;
   ForHomes(context_.Homes(slot), [&](Home* home) { home->bytes_in_flight += bytes; });
-  auto on_response = [this, slot, bytes, cost, count = victims.size(),
+  auto on_response = [this, entry, slot, bytes, cost, count = victims.size(),
                       tick = ticks_](const Response& response) {
-    evicting_.erase(slot);
-    if (tick == ticks_) bytes_ahead_ -= static_cast<double>(cost);
+    evicting_.erase(entry);
+    if (tick == ticks_) cost_in_flight_ -= cost;
     const std::optional<int64_t> spared = VictimsSpared(response);
     const double not_freed =
         static_cast<double>(bytes) * static_cast<double>(spared.value_or(0)) / static_cast<double>(count);
@@ -359,9 +389,13 @@ void Evictor::Evict(std::span<const Victim> victims) {
     }
     if (spared) context_.stats.evicted_keys += count - static_cast<size_t>(*spared);
     is_resting_ = !spared;
+    if (is_resting_) awaited_slot_.reset();
     UpdateVerdicts();
   };
-  parts_.coordinator->Submit(MakePending(std::move(request), std::move(on_response)));
+  PendingPtr pending = MakePending(std::move(request), std::move(on_response));
+  if (is_for_growth) pending->frees_bytes = static_cast<uint32_t>(std::min<uint64_t>(bytes, UINT32_MAX));
+  entry->second = pending.get();
+  parts_.coordinator->Submit(std::move(pending));
 }
 
 }  // namespace orrery::replication

@@ -3,7 +3,7 @@
 #include <bitset>
 #include <cstdint>
 #include <map>
-#include <set>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -45,9 +45,7 @@ class Evictor {
     if (meter_.is_counting()) meter_.CountOn();
     if (has_work_) PayDebts();
   }
-  void AfterCommit() {
-    if (is_on()) Measure();
-  }
+  void AfterCommit();
 
   bool is_on() const { return settings_.policy.evicts(); }
   bool has_work() const { return has_work_ || meter_.is_counting(); }
@@ -67,6 +65,8 @@ class Evictor {
     uint64_t least_excess_before = 0;
     bool has_reported = false;  ///< in this period
     double debt = 0;            ///< bytes; negative if we have freed more than we had to
+    /// The part of the debt that its growth has made. Negative if this tick's victims have freed more.
+    double growth_debt = 0;
     uint64_t bytes_in_flight = 0;
     // As of the last survey.
     std::vector<WeightedSlot> slots;  ///< those that we coordinate
@@ -74,6 +74,7 @@ class Evictor {
 
     double KeyBytes() const;
     bool IsOwed() const { return fill.excess() > 0 && debt >= KeyBytes() / 2; }
+    void Pay(double bytes);
   };
 
   void Measure();
@@ -84,16 +85,17 @@ class Evictor {
 
   void FindOwnSlots();
   void SurveyIfStale();
+  bool HasUnappliedEviction(SlotId slot) const;
   bool MayEvictIn(SlotId slot) const;
   storage::Transaction Look(SlotId slot) const;
 
   /// In bytes.
   double RoomInFlight() const;
-  uint64_t CostOf(const Victim& victim) const;
+  bool MayPay(const Home& home) const;
   void PayDebts();
   void Sample(const Home& home, size_t count);
   std::vector<Victim> Choose(NodeId node, Home* home);
-  void Evict(std::span<const Victim> victims);
+  void Evict(std::span<const Victim> victims, bool is_for_growth);
   template <typename Change>
   void ForHomes(std::span<const NodeId> nodes, const Change& change);
 
@@ -105,19 +107,19 @@ class Evictor {
   std::map<NodeId, Home> homes_;  ///< this node, and the peers that have reported
   bool has_work_ = false;
   bool is_out_of_room_ = false;
-  bool is_resting_ = false;           ///< until the next tick
-  bool has_taken_on_excess_ = false;  ///< when the last period ended
+  bool is_resting_ = false;             ///< until the next tick
+  bool has_taken_on_excess_ = false;    ///< when the last period ended
+  std::optional<SlotId> awaited_slot_;  ///< of the latest eviction, until it is applied; that ends a rest
   int ticks_ = 0;
-  /// The bytes of the evictions in flight that began in this tick, less the debts that growth has made in it.
-  double bytes_ahead_ = 0;
+  uint64_t cost_in_flight_ = 0;  ///< of the evictions that began in this tick
 
   std::bitset<kSlotCount> own_slots_;  ///< those that we coordinate as a home
   bool are_own_slots_stale_ = true;
   uint64_t placement_changes_ = 0;
   uint64_t survey_until_us_ = 0;
 
-  std::vector<Victim> pool_;   ///< the best of the samples so far
-  std::set<SlotId> evicting_;  ///< the slots with an eviction in flight
+  std::vector<Victim> pool_;                               ///< the best of the samples so far
+  std::multimap<SlotId, const PendingRequest*> evicting_;  ///< the evictions in flight, the oldest first
 };
 
 }  // namespace orrery::replication

@@ -3,7 +3,9 @@
 #include <gmock/gmock.h>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
+#include <vector>
 
 #include "simulation/scenarios/long_work_scenario.h"
 
@@ -44,6 +46,11 @@ class Cache : public Scenario {
       EXPECT_EQ(At(entry, {"SET", Name(i), kCachedValue}), "+OK\r\n");
       RunFor(2000);
     }
+  }
+  Command SmallKeys(int first, int count) {
+    Command set = {"MSET"};
+    for (int i = first; i < first + count; ++i) set.insert(set.end(), {Name(i), "v"});
+    return set;
   }
   /// Gives 60 values to the scenario's slot, and 60 to one of another coordinator. Returns that node.
   size_t FillTwoCoordinators() {
@@ -144,9 +151,7 @@ TEST(EvictionScenario, HomeThatReturnsWithEvictedKeysCostsNoOthers) {
   options.shard.merge_whole_bytes = 1 << 30;
   Cache s(options);
   s.Configure("allkeys-lru", "0");
-  Command set = {"MSET"};
-  for (int i = 0; i < 2000; ++i) set.insert(set.end(), {s.Name(i), "v"});
-  EXPECT_EQ(s.At(0, set), "+OK\r\n");
+  EXPECT_EQ(s.At(0, s.SmallKeys(0, 2000)), "+OK\r\n");
   s.RunFor(kNoticedUs);
   const size_t coordinator = s.home(0), away = s.home(2);
   s.cluster().CrashNode(away, SIZE_MAX, 1000);
@@ -202,6 +207,76 @@ TEST(EvictionScenario, LoweredLimitIsReachedInSteps) {
   s.RunFor(1'000'000);
   EXPECT_LT(s.KeysAt(s.home(0)), 10u);
   EXPECT_EQ(s.most_removed_per_turn(), 2u);
+}
+
+TEST(EvictionScenario, SmallWritesDoNotHurryALoweredLimit) {
+  Options options = Cache::ThreeNodes();
+  options.shard.slices.slice = 8;  // room for two values
+  Cache s(options);
+  const size_t coordinator = s.home(0);
+  s.Configure("allkeys-lru", "0");
+  s.Fill(0, 0, 100);
+  for (const size_t i : {1U, 2U}) s.cluster().network().SetSlow(coordinator, s.home(i), 50'000);
+  s.LimitOnly(coordinator, "10000");
+  while (s.KeysAt(coordinator) == 100) ASSERT_TRUE(s.cluster().Step());
+  for (int i = 0; i < 40; ++i) {
+    s.Send(coordinator, {"APPEND", s.Key('e'), "x"});
+    s.RunFor(1000);
+  }
+  EXPECT_GT(s.KeysAt(coordinator), 90u);
+}
+
+// Regression: the slot evicted one batch in each round trip, and only after all the writes in its queue.
+TEST(EvictionScenario, BusySlotStaysNearItsLimit) {
+  Options options = Cache::ThreeNodes();
+  options.shard.slices.slice = 32;
+  Cache s(options);
+  const size_t coordinator = s.home(0);
+  s.At(0, {"CONFIG", "SET", "maxmemory-samples", "64"});  // so one eviction has at most 128 victims
+  s.At(0, s.SmallKeys(0, 1000));
+  s.Configure("allkeys-lru", "0");
+  s.RunFor(kNoticedUs);
+  s.LimitOnly(coordinator, std::to_string(s.BytesAt(coordinator)));
+  for (const size_t i : {1U, 2U}) s.cluster().network().SetSlow(coordinator, s.home(i), 20'000);
+  s.RunFor(kNoticedUs);
+  uint64_t most_keys = 0;
+  s.cluster().node(coordinator).machine().loop(0).OnTurnEnd([&] {
+    most_keys = std::max(most_keys, s.KeysAt(coordinator));
+  });
+  std::vector<const Call*> writes;
+  for (int first = 1000; first < 4000; first += 200)
+    writes.push_back(s.Send(coordinator, s.SmallKeys(first, 200)));
+  for (const Call* write : writes) EXPECT_EQ(s.Await(write), "+OK\r\n");
+  EXPECT_LT(most_keys, 1500u);
+}
+
+/// Writes 4,000 keys too many, and then sends the command. Each eviction reads from the other homes, and so
+/// takes 100 ms for 128 keys. Returns the number of keys at the reply.
+uint64_t KeysWhenAnsweredDuringEvictions(const std::function<Command(Cache&)>& make_command) {
+  Options options = Cache::ThreeNodes();
+  options.shard.slices.slice = 32;
+  Cache s(options);
+  const size_t coordinator = s.home(0);
+  s.At(0, {"CONFIG", "SET", "maxmemory-samples", "64"});
+  s.Configure("volatile-lru", "0");
+  s.LimitOnly(coordinator, "1000");
+  s.RunFor(kNoticedUs);
+  for (const size_t i : {1U, 2U}) s.cluster().network().SetSlow(coordinator, s.home(i), 50'000);
+  Command set = s.SmallKeys(0, 4000);
+  set[0] = "4000";
+  set.insert(set.begin(), "MSETEX");
+  set.insert(set.end(), {"EX", "1000"});
+  EXPECT_EQ(s.At(coordinator, set), ":1\r\n");
+  EXPECT_THAT(s.At(coordinator, make_command(s)), testing::Not(StartsWith("-")));
+  return s.KeysAt(coordinator);
+}
+
+TEST(EvictionScenario, ReaderDoesNotWaitUntilALargeWriteIsPaidFor) {
+  EXPECT_GT(KeysWhenAnsweredDuringEvictions([](Cache& s) { return Command{"GET", s.Key('e')}; }), 3300u);
+}
+
+TEST(EvictionScenario, WriterIsPassedOnlyForAWhile) {
+  EXPECT_GT(KeysWhenAnsweredDuringEvictions([](Cache& s) { return s.SmallKeys(5000, 400); }), 1500u);
 }
 
 TEST(EvictionScenario, SetsOfSmallMembersGoInSmallerSteps) {
