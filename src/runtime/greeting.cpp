@@ -71,7 +71,7 @@ std::string RefusalText(Refusal refusal) {
     case Refusal::kDuplicate:
       return "another link exists already";
     case Refusal::kBlocked:
-      return "its operator has cut this link";
+      return "it has cut this link, because it stops, its disk hangs or its operator said so";
     case Refusal::kPlain:
       return "it takes only links with TLS";
   }

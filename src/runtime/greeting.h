@@ -41,7 +41,7 @@ enum class Refusal : uint8_t {
   kSecret = 4,
   kSelf = 5,       ///< both ends are the same node
   kDuplicate = 6,  ///< another link between the two nodes is kept; the detail is its id
-  kBlocked = 7,    ///< an operator has cut this link
+  kBlocked = 7,    ///< the acceptor has cut this link on purpose
   kPlain = 8,      ///< the acceptor takes only links with TLS
 };
 

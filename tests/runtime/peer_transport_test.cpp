@@ -369,7 +369,7 @@ TEST(PeerTransportTest, BlockedPeersReconnectOnceTheyAreUnblocked) {
   ASSERT_REACHED(loop, a.Up(b) && b.Up(a) && a.Up(c) && b.Up(c));
   a.transport->SetBlocked({b.id});
   ASSERT_REACHED(loop, !a.Up(b) && !b.Up(a));
-  ASSERT_REACHED(loop, b.Noted("its operator has cut this link"));
+  ASSERT_REACHED(loop, b.Noted("it has cut this link"));
   a.transport->RetryNow(b.id);
   const uint64_t c_received = c.frames[a.id].size();
   a.Send(c, "still linked");
