@@ -66,6 +66,14 @@ groups:
           summary: "{{ $labels.instance }} answers OOM to commands that add data."
           description: The disk of some member is below its reserve. Free space there.
 
+      - alert: OrreryDisksSlow
+        expr: max_over_time(orrery_writes_held[5m]) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Writes at {{ $labels.instance }} wait for the disks."
+          description: Write less, use faster disks, or add nodes.
+
       - alert: OrreryDiskFailed
         expr: orrery_disk_failed == 1
         for: 1m

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <future>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,35 +14,41 @@
 namespace orrery::cluster {
 namespace {
 
-constexpr size_t kHanging = 2;  // the node whose disk hangs
+constexpr size_t kHanging = 2;  // the node whose disk hangs, if only one does
 
-/// Three nodes. The disk of the last one can be made to hang (hanging_disk.cpp).
+/// Three nodes. Their disks can be made to hang (hanging_disk.cpp).
 class HangingDiskTest : public testing::Test {
  protected:
-  static std::string SwitchOf(const Processes& nodes) { return nodes.dir(kHanging) + "/disk-hangs"; }
+  enum class Hang : char { kNothing = 0, kWritesAndSyncs = 1, kSyncs = 2 };
+
+  static std::string SwitchOf(const Processes& nodes, size_t node) { return nodes.dir(node) + "/disk-hangs"; }
 
   static void Prepare(Processes* nodes) {
-    SetHanging(*nodes, false);
-    nodes->SetEnvironment(kHanging, "LD_PRELOAD", ORRERY_HANGING_DISK);
-    nodes->SetEnvironment(kHanging, "ORRERY_DISK_HANGS_FILE", SwitchOf(*nodes));
-    nodes->SetEnvironment(kHanging, "ORRERY_DISK_HANGS_DIR", nodes->dir(kHanging) + "/rows");
+    for (size_t node = 0; node < nodes->size(); ++node) {
+      Set(*nodes, node, Hang::kNothing);
+      nodes->SetEnvironment(node, "LD_PRELOAD", ORRERY_HANGING_DISK);
+      nodes->SetEnvironment(node, "ORRERY_DISK_HANGS_FILE", SwitchOf(*nodes, node));
+      nodes->SetEnvironment(node, "ORRERY_DISK_HANGS_DIR", nodes->dir(node) + "/rows");
+    }
   }
 
   // Writes in place, because the node has mapped the file.
-  static void SetHanging(const Processes& nodes, bool hangs) {
-    const int fd = ::open(SwitchOf(nodes).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
-    const char byte = hangs ? 1 : 0;
-    ORRERY_CHECK(fd >= 0 && ::pwrite(fd, &byte, 1, 0) == 1);
+  static void Set(const Processes& nodes, size_t node, Hang hang) {
+    const int fd = ::open(SwitchOf(nodes, node).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+    ORRERY_CHECK(fd >= 0 && ::pwrite(fd, &hang, 1, 0) == 1);
     ::close(fd);
+  }
+  static void SetHanging(const Processes& nodes, bool hangs) {
+    Set(nodes, kHanging, hangs ? Hang::kWritesAndSyncs : Hang::kNothing);
   }
 
   /// The node no longer writes on its own, as it does after the first writes of clients.
-  static bool IsQuiet(Processes& nodes) {
+  static bool IsQuiet(Processes& nodes, size_t node = kHanging) {
     constexpr int kLooks = 50;
     int equal = 0;
     std::string before;
     return Eventually([&] {
-      const std::string commits = FieldOf(nodes.Run(kHanging, {"INFO", "rocksdb"}), "commits");
+      const std::string commits = FieldOf(nodes.Run(node, {"INFO", "rocksdb"}), "commits");
       equal = std::exchange(before, commits) == commits ? equal + 1 : 0;
       return equal >= kLooks;
     });
@@ -117,6 +124,31 @@ TEST_F(HangingDiskTest, NodeWithOneHangingLoopIsReportedDownAndSaysWhy) {
   EXPECT_TRUE(nodes.WaitUntilServing());
   for (const std::string& key : keys) EXPECT_EQ(nodes.Run(kHanging, {"GET", key}), "1");
   EXPECT_TRUE(Eventually([&] { return nodes.HaveConverged(keys); }));
+}
+
+// Regression: the nodes took writes until their memtables were full. Then all of them stalled at once.
+TEST_F(HangingDiskTest, WritesWaitWhileMostDisksAreBehindButReadsGoOn) {
+  Processes nodes(3, {"--threads", "2"}, {.prepare = Prepare});
+  ASSERT_TRUE(nodes.WaitUntilServing());
+  const auto field = [&](const char* name) { return FieldOf(nodes.Run(0, {"INFO"}), name); };
+  // A node's loop waits for one sync when it learns that the cluster has data.
+  ASSERT_EQ(nodes.Run(0, {"SET", "large", "first"}), "OK");
+  ASSERT_TRUE(IsQuiet(nodes, 1) && IsQuiet(nodes, 2));
+  // The clients' node has the only good disk.
+  for (const size_t node : {1U, 2U}) Set(nodes, node, Hang::kSyncs);
+  ASSERT_EQ(nodes.Run(0, {"SET", "large", std::string(5 << 20, 'v')}), "OK");
+  ASSERT_TRUE(Eventually([&] { return field("aof_delayed_fsync") == "1"; }));
+  auto write = std::async(std::launch::async, [client = nodes.ClientOf(0)]() mutable {
+    return client.Run({"SET", "k", "v"});
+  });
+  EXPECT_TRUE(Eventually([&] { return field("blocked_clients") == "1"; }));
+  EXPECT_EQ(nodes.Run(0, {"CLIENT", "PAUSE", "1", "ALL"}), "OK");
+  EXPECT_EQ(nodes.Run(0, {"CLIENT", "UNPAUSE"}), "OK");
+  EXPECT_EQ(nodes.Run(0, {"EXISTS", "large", "k"}), "1");
+  EXPECT_NE(nodes.Log(0).find("disks are too slow"), std::string::npos);
+  Set(nodes, 1, Hang::kNothing);
+  EXPECT_EQ(write.get(), "OK");
+  Set(nodes, 2, Hang::kNothing);
 }
 
 }  // namespace

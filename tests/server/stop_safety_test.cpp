@@ -83,6 +83,19 @@ TEST(ZoneWarningsTest, NameWhatALayoutCannotDo) {
                    "all writes are refused: write-zones is 2, but a slot's copies are in 1"}));
 }
 
+TEST(SlowDisksTest, WritesWaitOnlyForHalfOfTheMembersThatStillReport) {
+  RestingCluster cluster("abc");
+  cluster.work(2).are_syncs_behind = true;
+  EXPECT_FALSE(cluster.health.AreDisksOverloaded());
+  cluster.work(3).are_syncs_behind = true;
+  EXPECT_TRUE(cluster.health.AreDisksOverloaded());
+  cluster.view->disks[NodeId{1}] = replication::DiskState::kFailed;
+  EXPECT_FALSE(cluster.health.AreDisksOverloaded());
+  cluster.view->disks.clear();
+  cluster.health.taken_us += 2 * NodeHealth::kLifetimeUs;
+  EXPECT_FALSE(cluster.health.AreDisksOverloaded());
+}
+
 TEST(StopSafetyTest, WaitsForAMemberThatIsDown) {
   RestingCluster three("abc"), five("abcde");
   three.Lose(3);

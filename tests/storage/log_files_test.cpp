@@ -8,6 +8,7 @@
 #include <string>
 
 #include "storage/faulty_file_system.h"
+#include "storage/rocks/log/sync_pace.h"
 #include "storage/store_harness.h"
 
 namespace orrery::storage {
@@ -32,6 +33,25 @@ TEST(LogFilesTest, WriterDoesNotWaitForTheWriteBackOfWholePages) {
   EXPECT_TRUE(log->Append("more", {}, nullptr).ok());
   has_room.set_value();
   std::filesystem::remove_all(directory);
+}
+
+TEST(SyncPaceTest, SlowSyncSetsALimitThatSmallOnesLiftAgain) {
+  constexpr uint64_t kMb = 1 << 20, kSecond = 1'000'000;
+  SyncPace pace;
+  pace.OnBegun(40 * kMb, 0);
+  EXPECT_FALSE(pace.IsBehind(1000 * kMb, kSecond));
+  EXPECT_TRUE(pace.IsBehind(40 * kMb, 3 * kSecond));
+  EXPECT_FALSE(pace.IsBehind(kMb, 3 * kSecond));
+  pace.OnEnded(4 * kSecond);
+  EXPECT_TRUE(pace.IsBehind(21 * kMb, 4 * kSecond));
+  EXPECT_FALSE(pace.IsBehind(19 * kMb, 4 * kSecond));
+  EXPECT_FALSE(pace.IsBehind(21 * kMb, 5 * kSecond)) << "writers would wait for a sync that never comes";
+  pace.OnBegun(kMb, 5 * kSecond);
+  pace.OnEnded(7 * kSecond);
+  EXPECT_FALSE(pace.IsBehind(39 * kMb, 7 * kSecond));
+  EXPECT_TRUE(pace.IsBehind(41 * kMb, 7 * kSecond));
+  pace.OnBegun(41 * kMb, 7 * kSecond);
+  EXPECT_FALSE(pace.IsBehind(41 * kMb, 70 * kSecond)) << "the disk hangs";
 }
 
 }  // namespace

@@ -102,13 +102,23 @@ void ClientList::Pause(uint64_t until_us, bool writes_only) {
 void ClientList::Unpause() {
   loop().Cancel(std::exchange(unpause_timer_, runtime::kNoTimer));
   pause_ = {};
-  for (const auto& retry : std::exchange(after_pause_, {})) retry();
+  ResumePaused();
+}
+
+void ClientList::HoldWrites(bool holds) {
+  if (std::exchange(holds_writes_, holds && !is_draining_) && !holds_writes_) ResumePaused();
+}
+
+void ClientList::ResumePaused() {
+  for (const auto& [may_write, retry] : std::exchange(after_pause_, {})) {
+    if (!AwaitPause(may_write, retry)) retry();
+  }
   ResumePostponed();
 }
 
 bool ClientList::AwaitPause(bool may_write, std::function<void()> retry) {
   if (!IsPaused([may_write] { return may_write; })) return false;
-  after_pause_.push_back(std::move(retry));
+  after_pause_.emplace_back(may_write, std::move(retry));
   return true;
 }
 
@@ -119,6 +129,7 @@ void ClientList::ResumePostponed() {
 void ClientList::Drain(std::function<void()> done) {
   is_draining_ = true;
   on_drained_ = std::move(done);
+  holds_writes_ = false;
   Unpause();
   ForEach(&ClientConnection::SendAway);
   ScheduleBurial();

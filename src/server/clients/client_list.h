@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "orrery/resp/request_parser.h"
@@ -72,9 +73,12 @@ class ClientList {
 
   void Pause(uint64_t until_us, bool writes_only);
   void Unpause();
+  /// Like a pause of writes, but the node itself begins and ends it, and CLIENT UNPAUSE does not.
+  void HoldWrites(bool holds);
   /// Whether a command must wait now. Calls may_write() only during a pause.
   template <typename MayWrite>
   bool IsPaused(const MayWrite& may_write) const {
+    if (holds_writes_ && may_write()) return true;
     return pause_.active() && pause_.holds_back(loop().MonotonicUs(), may_write());
   }
   /// For commands that were accepted earlier. See BatchPipeline::AwaitPause.
@@ -102,6 +106,7 @@ class ClientList {
     if (load.needs_turn() && window_.LinesFor(load).is_turn_due())
       PostOnce(&ClientList::turns_scheduled_, &ClientList::GiveTurns);
   }
+  void ResumePaused();
   void GiveTurns();
   void WatchLines();
   /// Calls the function in a task of its own, because a connection may be in the middle of a call.
@@ -118,7 +123,8 @@ class ClientList {
   uint64_t memory_limit_ = 0;  ///< maxmemory-clients; 0: none
   PauseState pause_;
   runtime::TimerId unpause_timer_ = runtime::kNoTimer;
-  std::vector<std::function<void()>> after_pause_;
+  bool holds_writes_ = false;
+  std::vector<std::pair<bool, std::function<void()>>> after_pause_;  ///< the arguments of AwaitPause
   LoopWindow window_;
   ReplySizes first_replies_;  ///< see ReplyGuess
   runtime::TimerId line_timer_ = runtime::kNoTimer;

@@ -227,7 +227,7 @@ void ClientConnection::WakeUp() {
 
 void ClientConnection::OnTick(uint64_t now_us) {
   if (lost_ && now_us > last_active_us_ + kEndedWaitUsMax) Close();
-  if (closed_) return;
+  if (closed_ || (list_.holds_writes_ && is_paused() && RefuseIfLeft())) return;
   // As in Redis, a client is not idle while it takes a long reply or gets pushes.
   if (std::exchange(sent_at_tick_, stream_->sent_bytes()) != stream_->sent_bytes()) last_sent_us_ = now_us;
   const uint64_t timeout_us = uint64_t{context_.config().timeout_s} * 1'000'000;

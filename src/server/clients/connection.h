@@ -163,6 +163,8 @@ class ClientConnection final : public runtime::StreamHandler {
   void OnClosed(const Status& reason) override;
 
   bool is_paused() const;
+  /// Ends a client whose command has waited too long since it closed its side. Returns whether it did.
+  bool RefuseIfLeft();
   void LogOut();
   void LogInByCertificate();
   void WakeUp();

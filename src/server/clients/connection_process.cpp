@@ -56,7 +56,7 @@ void ClientConnection::Process() {
   host_.AfterCommands(*this);
   if (closed_) return;
   // As in Redis, a paused command ends with its client, which may have timed out and be repeating it.
-  if (ended_ && replies_.empty() && is_paused()) CloseAfterReplies();
+  if (ended_ && replies_.empty() && is_paused() && list_.pause_.active()) CloseAfterReplies();
   AwaitMoreReplies();
   UpdateReading();
   NoteMemory();

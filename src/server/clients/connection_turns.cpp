@@ -53,12 +53,16 @@ bool ClientConnection::TakeTurn(const ClientCommand& command) {
 }
 
 // Clients that time out and try again would make the lines grow without end.
+bool ClientConnection::RefuseIfLeft() {
+  if (!ended_ || !is_postponed() || context_.loop().MonotonicUs() - last_active_us_ <= kEndedWaitUsMax)
+    return false;
+  Reject(last_command_, "BUSY The node is overloaded, and the client has closed its side of the connection");
+  CloseAfterReplies();
+  return true;
+}
+
 void ClientConnection::OnTurn() {
-  if (ended_ && is_postponed() && context_.loop().MonotonicUs() - last_active_us_ > kEndedWaitUsMax) {
-    Reject(last_command_,
-           "BUSY The node is overloaded, and the client has closed its side of the connection");
-    return CloseAfterReplies();
-  }
+  if (RefuseIfLeft()) return;
   turn_ = Turn::kCome;
   Process();
   // The command may have to wait for something else by now. It then loses the turn.

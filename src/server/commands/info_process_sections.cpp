@@ -216,14 +216,14 @@ std::string InfoPersistence(const InfoData& data) {
       "aof_rewrites:{}\r\naof_rewrites_consecutive_failures:{}\r\n",
       rewrites.running_s >= 0, rewrites.last_duration_s, rewrites.running_s,
       rewrites.failures_in_a_row == 0 ? "ok" : "err", rewrites.count, rewrites.failures_in_a_row);
+  const DiskFacts disk = data.worker.node().DiskSpace();
   text += fmt::format(
       "aof_last_write_status:{}\r\naof_last_cow_size:0\r\n"
       "module_fork_in_progress:0\r\nmodule_fork_last_cow_size:0\r\naof_current_size:{}\r\naof_base_size:0\r\n"
-      "aof_pending_rewrite:0\r\naof_buffer_length:0\r\naof_pending_bio_fsync:0\r\naof_delayed_fsync:0\r\n"
+      "aof_pending_rewrite:0\r\naof_buffer_length:0\r\naof_pending_bio_fsync:0\r\naof_delayed_fsync:{}\r\n"
       "writes_stopped:{}\r\nwrites_stopped_reason:{}\r\n",
       data.facts.writes_stopped ? "err" : "ok", wal == data.files.store.end() ? 0 : wal->second,
-      data.facts.writes_stopped ? 1 : 0, data.facts.writes_stopped_reason);
-  const DiskFacts disk = data.worker.node().DiskSpace();
+      disk.write_holds, data.facts.writes_stopped ? 1 : 0, data.facts.writes_stopped_reason);
   text += fmt::format(
       "disk_state:{}\r\ndisk_total_bytes:{}\r\ndisk_free_bytes:{}\r\ndisk_reserve_bytes:{}\r\n"
       "disk_refuses_growth:{:d}\r\n",

@@ -8,6 +8,25 @@ bool NodeHealth::HasDiskFailed() const {
   return view->HasDiskFailed(view->self);
 }
 
+const MemberWork* NodeHealth::WorkOf(NodeId node, uint64_t now_us) const {
+  if (node == view->self) return &own;
+  const auto peer = peers.find(node);
+  if (peer == peers.end() || now_us > peer->second.received_us + kLifetimeUs) return nullptr;
+  return &peer->second.report.work;
+}
+
+bool NodeHealth::AreDisksOverloaded() const {
+  if (HasDiskFailed()) return false;  // its writers get an error at once
+  size_t members = 0, behind = 0;
+  for (const membership::Member& member : view->members) {
+    if (!view->IsAlive(member.id) || !member.HasShare()) continue;
+    ++members;
+    const MemberWork* work = WorkOf(member.id, taken_us);
+    if (work != nullptr && work->are_syncs_behind) ++behind;
+  }
+  return behind > 0 && 2 * behind >= members;
+}
+
 bool IsServing(const replication::ClusterView& view) {
   if (view.ring->members().empty() || view.awaits_meeting) return false;
   const size_t alive = static_cast<size_t>(std::count_if(

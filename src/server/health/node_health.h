@@ -52,6 +52,11 @@ struct NodeHealth {
 
   bool IsStalled(uint64_t now_us) const { return does_disk_hang || now_us > taken_us + kLifetimeUs; }
   bool HasDiskFailed() const;
+  /// Null if the member has not reported lately.
+  const MemberWork* WorkOf(NodeId node, uint64_t now_us) const;
+  /// Whether at least half of the live members get more writes than their disks can take. Fewer do not slow
+  /// down the cluster: if one of them stalls, the others take over.
+  bool AreDisksOverloaded() const;
 };
 using NodeHealthPtr = std::shared_ptr<const NodeHealth>;
 

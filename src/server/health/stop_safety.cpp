@@ -49,19 +49,10 @@ class StopCheck {
     Add(code, fmt::format("{}:{} {}", member.host, member.client_port, what));
   }
 
-  /// Null if the member has not reported lately.
-  const MemberWork* WorkOf(NodeId node) const {
-    if (node == view_.self) return &health_.own;
-    const auto peer = health_.peers.find(node);
-    if (peer == health_.peers.end() || now_us_ > peer->second.received_us + NodeHealth::kLifetimeUs)
-      return nullptr;
-    return &peer->second.report.work;
-  }
-
   // Nodes of the zone may have stopped already, so that they can go one after the other.
   void CheckPresence(const Member& member) {
     const bool stays = !stopping_.contains(member.id);
-    const MemberWork* work = WorkOf(member.id);
+    const MemberWork* work = health_.WorkOf(member.id, now_us_);
     if (!view_.IsAlive(member.id)) {
       if (stays) Add("member_down", member, "is down");
     } else if (work == nullptr) {
@@ -74,7 +65,7 @@ class StopCheck {
   }
 
   void CheckWork(const Member& member) {
-    const MemberWork* work = WorkOf(member.id);
+    const MemberWork* work = health_.WorkOf(member.id, now_us_);
     if (work == nullptr || !view_.IsAlive(member.id)) return;
     if (member.state == membership::MemberState::kLeaving) Add("leaving", member, "is leaving the cluster");
     if (work->moves > 0) Add("slots_moving", member, fmt::format("has {} moves left", work->moves));

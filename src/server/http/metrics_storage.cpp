@@ -77,6 +77,7 @@ void WriteStorageMetrics(const ServerState& server, const NodeTotals& totals, Ex
   out->Single("orrery_disk_free_bytes", "Its free space.", disk.free_bytes);
   out->Single("orrery_disk_reserve_bytes", "The free space below which data may not grow.",
               disk.reserve_bytes);
+  out->Single("orrery_writes_held", "1 while writes wait for slow disks.", disk.holds_writes);
   out->Single("orrery_disk_failed", "1 if the disk refuses writes.", totals.facts.writes_stopped);
   std::map<std::string, uint64_t> numbers = node.StoreCounters();
   numbers.insert(totals.files.store.begin(), totals.files.store.end());  // keeps those that are there

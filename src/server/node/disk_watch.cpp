@@ -67,6 +67,17 @@ void DiskWatch::Enter(DiskState state) {
                space);
 }
 
+bool DiskWatch::HoldWrites(bool holds, uint64_t now_us) {
+  constexpr uint64_t kWarningIntervalUs = 60'000'000;
+  if (holds_writes_.exchange(holds) == holds) return false;
+  if (holds) ++write_holds_;
+  if (holds && now_us >= next_warning_us_) {
+    next_warning_us_ = now_us + kWarningIntervalUs;
+    log_.Warning("The members' disks are too slow for this load: writes wait until they have caught up");
+  }
+  return true;
+}
+
 void DiskWatch::OnFailed(uint64_t now_us) {
   if (state_.exchange(DiskState::kFailed) != DiskState::kFailed) failed_us_ = now_us;
 }

@@ -23,12 +23,16 @@ class DiskWatch {
   void OnFailed(uint64_t now_us);
   /// Whether a new incarnation should take over from this failed one. Call it about once a second.
   bool MayStartAgain(const replication::ClusterView& view, uint64_t now_us);
+  /// Says whether clients' writes must wait for slow disks. Returns whether that has changed.
+  bool HoldWrites(bool holds, uint64_t now_us);
 
   /// As of the last Look. UINT64_MAX if the reserve is turned off, or the disk cannot be measured.
   uint64_t RoomForLargeWrites() const;
   replication::DiskState state() const { return state_.load(std::memory_order_relaxed); }
   /// As of the last Look. Thread-safe.
-  DiskFacts facts() const { return {state(), total_bytes_, free_bytes_, reserve_bytes_}; }
+  DiskFacts facts() const {
+    return {state(), total_bytes_, free_bytes_, reserve_bytes_, holds_writes_, write_holds_};
+  }
 
  private:
   replication::DiskState WhoFills(const storage::DiskSpace& disk) const;
@@ -40,6 +44,9 @@ class DiskWatch {
   std::atomic<uint64_t> total_bytes_ = 0;
   std::atomic<uint64_t> free_bytes_ = 0;
   std::atomic<uint64_t> reserve_bytes_ = 0;
+  std::atomic<bool> holds_writes_ = false;
+  std::atomic<uint64_t> write_holds_ = 0;
+  uint64_t next_warning_us_ = 0;
   bool has_spare_ = false;
   uint64_t failed_us_ = 0;
 };

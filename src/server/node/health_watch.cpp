@@ -35,6 +35,8 @@ void HealthWatch::Tick() {
   shared_.first_loop().After(kReportIntervalUs, [this] { Tick(); });
   OnChange();
   SendReports();
+  if (shared_.disk_watch->HoldWrites(next_.AreDisksOverloaded(), next_.taken_us))
+    shared_.OnEachLoop(&NodeLoop::TellObserver);
 }
 
 void HealthWatch::OnChange() {
@@ -85,6 +87,9 @@ void HealthWatch::Measure() {
               facts.counter("seats_to_give") + facts.counter("slots_to_drop");
   const auto lags = [](const LinkFacts& link) { return link.queued_bytes > kQueuedBytesOfLag; };
   own.is_catching_up = shared_.Load().is_catching_up || std::ranges::any_of(facts.links, lags);
+  // Slots that move would keep the disk behind, however long the clients wait.
+  own.are_syncs_behind = own.moves == 0 && shared_.config->Get()->appendfsync == AppendFsync::kEverySecond &&
+                         shared_.machine->disk().AreSyncsBehind();
   NoteHints(facts);
   NoteDiskRoom();
   history_.Observe(next_, first.loop().WallMs());

@@ -76,9 +76,11 @@ void LoopCommands::Run(const commands::CommandSpec& command, std::span<const std
 // The source's commands cannot be refused one by one, so they all wait.
 void LoopCommands::Replay(commands::ReplayJobPtr job, const commands::ReplayOptions& options,
                           commands::ReplayDone done) {
-  if (job->kind == commands::ReplayJob::Kind::kApply && shard_.view()->is_out_of_room) {
-    return Post([done = std::move(done)] {
-      done({commands::ReplayResult::Verdict::kRetry, "a disk is full"});
+  const bool is_full = shard_.view()->is_out_of_room;
+  if (job->kind == commands::ReplayJob::Kind::kApply &&
+      (is_full || loop_.shared().disk_watch->facts().holds_writes)) {
+    return Post([why = is_full ? "a disk is full" : "the disks are too slow", done = std::move(done)] {
+      done({commands::ReplayResult::Verdict::kRetry, why});
     });
   }
   commands::Replay(&dispatcher_->environment(), options, std::move(job), std::move(done));

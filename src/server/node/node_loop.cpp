@@ -156,20 +156,20 @@ void NodeLoop::SetView(const replication::ClusterViewPtr& view) {
   if (index_ == 0) shared_.health->OnChange();
   if (shard_->failed()) ApplyCuts();
   runner_->OnView();
-  if (on_change_) on_change_();
+  TellObserver();
 }
 
 void NodeLoop::SetRoles(const replication::ClusterViewPtr& view) {
   if (!view->roles.HasSameRanksAs(shard_->view()->roles)) board_.OnCoordinatorsChanged();
   shard_->SetRoles(view);
   if (index_ == 0) shared_.health->OnChange();
-  if (on_change_) on_change_();
+  TellObserver();
 }
 
 void NodeLoop::SetCatalog(replication::CatalogPtr snapshot) {
   catalog_ = std::move(snapshot);
   if (index_ == 0 && opened()) shared_.health->OnChange();
-  if (on_change_) on_change_();
+  TellObserver();
 }
 
 // ---- peers ----

@@ -41,6 +41,9 @@ class NodeLoop final : private runtime::PeerEvents, private replication::LoopMes
   void SetCatalog(replication::CatalogPtr snapshot);
   /// See NodeAccess::Observe.
   void Observe(std::function<void()> observer) { on_change_ = std::move(observer); }
+  void TellObserver() {
+    if (on_change_) on_change_();
+  }
   const types::DerivedIndex& derived_index() const { return observer_; }
   /// A commit has failed on some loop. From now on, this loop only forwards reads.
   void OnDiskFailed(const std::string& why);

@@ -81,6 +81,8 @@ struct DiskFacts {
   uint64_t total_bytes = 0;
   uint64_t free_bytes = 0;
   uint64_t reserve_bytes = 0;
+  bool holds_writes = false;  ///< of clients, until the members' disks have caught up
+  uint64_t write_holds = 0;   ///< how often that has begun
 };
 
 /// The eviction that is in force. Without one, all members have their default.
@@ -155,7 +157,8 @@ class NodeAccess {
                              std::function<void(Status)> done) = 0;
   /// Calls done when all loops see what the reachable members have. Time limit and errors are as above.
   void AwaitCatalog(std::function<void(Status)> done) { ChangeCatalog({}, std::move(done)); }
-  /// Calls the function whenever Catalog() or View() has changed, before anybody else learns of it.
+  /// Calls the function whenever Catalog(), View() or DiskFacts::holds_writes has changed, before anybody
+  /// else learns of it.
   virtual void Observe(std::function<void()> observer) = 0;
 
   // This loop's slots.

@@ -77,6 +77,7 @@ void Worker::OnNodeChanged() {
   const replication::ClusterViewPtr view = node().View();
   ReviewClients(is_starting_ || view->awaits_meeting);
   sentinel_.Refresh();
+  clients_.HoldWrites(node().DiskSpace().holds_writes);
   if (!std::exchange(is_starting_, !view->is_compared) || is_starting_) return;
   if (index() == 0) WarnOfOverriddenUsers();
   clients_.ResumePostponed();

@@ -102,6 +102,10 @@ void RocksDatabase::StopScrub() {
   engine_->scrubber().Stop();
 }
 
+bool RocksDatabase::AreSyncsBehind() const {
+  return engine_->instance()->AreSyncsBehind();
+}
+
 void RocksDatabase::SetShortOfRoom(bool is_short) {
   engine_->SetShortOfRoom(is_short);
 }

@@ -54,6 +54,7 @@ class RocksInstance {
   bool AreFlushesBehind() const;
   /// Makes all commits so far durable. Waits for the disk.
   Status SyncWal();
+  bool AreSyncsBehind() const { return logs_->AreSyncsBehind(); }
   uint64_t sync_count() const { return logs_->sync_count(); }
   /// Fails with kFull while flushes wait.
   Status Flush();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <functional>
 #include <mutex>
 #include <string>
@@ -9,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "storage/rocks/log/sync_pace.h"
 #include "storage/rocks/log/unseen_lifetime.h"
 #include "storage/rocks/work_thread.h"
 
@@ -21,6 +23,11 @@ using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 using rocksdb::Slice;
+
+uint64_t SteadyUs() {
+  return static_cast<uint64_t>(std::chrono::steady_clock::now().time_since_epoch() /
+                               std::chrono::microseconds(1));
+}
 
 }  // namespace
 
@@ -62,9 +69,10 @@ struct LogFiles::State {
   std::atomic<uint64_t> sync_count = 0;
 
   std::mutex sync_mutex;  // one Sync at a time, or a second could end before the new names are on the disk
-  std::mutex mutex;       // guards the two members below
+  std::mutex mutex;       // guards the three members below
   std::vector<std::shared_ptr<OpenLog>> open_logs;
   bool has_new_names = false;  // the names of new logs may not be on the disk yet
+  SyncPace pace;
 
   WorkThread write_back{std::bind_front(&State::WriteBack, this)};  // last, because it uses the other members
 
@@ -74,6 +82,16 @@ struct LogFiles::State {
     lock.unlock();
     for (const auto& log : logs) log->WriteBack();
     return Status::Ok();
+  }
+
+  // REQUIRES: mutex is held.
+  uint64_t UnsyncedBytes() const {
+    uint64_t bytes = 0;
+    for (const auto& log : open_logs) {
+      const uint64_t synced = log->synced;  // first, so that it cannot overtake the other
+      bytes += log->appended - synced;
+    }
+    return bytes;
   }
 
   IOStatus SyncLog(OpenLog* log) {
@@ -215,6 +233,7 @@ IOStatus LogFiles::Sync() {
     const std::lock_guard lock(state_->mutex);
     logs = state_->open_logs;
     has_new_names = std::exchange(state_->has_new_names, false);
+    state_->pace.OnBegun(state_->UnsyncedBytes(), SteadyUs());
   }
   IOStatus synced;
   for (const auto& log : logs) {
@@ -226,11 +245,15 @@ IOStatus LogFiles::Sync() {
     synced = state_->files->NewDirectory(state_->directory, IOOptions(), &opened, nullptr);
     if (synced.ok()) synced = opened->FsyncWithDirOptions(IOOptions(), nullptr, rocksdb::DirFsyncOptions());
   }
-  if (!synced.ok() && has_new_names) {
-    const std::lock_guard lock(state_->mutex);
-    state_->has_new_names = true;
-  }
+  const std::lock_guard lock(state_->mutex);
+  if (!synced.ok() && has_new_names) state_->has_new_names = true;
+  state_->pace.OnEnded(SteadyUs());
   return synced;
+}
+
+bool LogFiles::AreSyncsBehind() const {
+  const std::lock_guard lock(state_->mutex);
+  return state_->pace.IsBehind(state_->UnsyncedBytes(), SteadyUs());
 }
 
 bool LogFiles::has_logs() const {
