@@ -26,6 +26,7 @@ orrery_module(server
     scripts/confined_scripts.cpp scripts/library_changes.cpp scripts/batch_pipeline.cpp
     follow/applier.cpp follow/cut_over.cpp follow/discovery.cpp follow/follower.cpp follow/following.cpp follow/link.cpp
     follow/node_environment.cpp follow/psync_parser.cpp follow/records.cpp follow/sweeps.cpp follow/translator.cpp
+    clients/addition_order.cpp
     clients/client_eviction.cpp clients/client_list.cpp clients/client_memory.cpp clients/command_record.cpp
     clients/connection.cpp clients/connection_process.cpp clients/connection_pushes.cpp clients/connection_replies.cpp
     clients/connection_turns.cpp clients/connection_unread.cpp clients/flow_control.cpp clients/loop_window.cpp

@@ -40,6 +40,7 @@ orrery_test_program(cluster_test
     network_test.cpp
     newcomer_test.cpp
     order_test.cpp
+    pipeline_order_test.cpp
     process_test.cpp
     reset_alone_test.cpp
     reset_test.cpp

@@ -225,7 +225,7 @@ TEST(PipelineTest, CommandsOverTheKeyspaceWaitForEarlierOnesAndHoldBackLaterOnes
 /// How many of the commands start before the first one ends. All must be answered afterwards.
 size_t StartedAtOnce(const std::string& setting, const std::vector<std::string>& pipeline) {
   TestServer server("ordered-pipelines " + setting, 1);
-  for (const char* name : {"set", "get", "mget", "del"}) server.Hold(name);
+  for (const char* name : {"set", "get", "mget", "del", "lpush", "ltrim"}) server.Hold(name);
   TestClient client(server.port());
   std::string bytes;
   for (const std::string& command : pipeline) bytes += TestClient::Encode(command);
@@ -249,8 +249,49 @@ TEST(PipelineOrderTest, TheSettingSaysWhichSlotsWorkSideBySide) {
   EXPECT_EQ(StartedAtOnce("all", {"mget a b", "mget a b"}), 1U);
 }
 
+TEST(PipelineOrderTest, AnAdditionWaitsForStoresInOtherSlots) {
+  EXPECT_EQ(StartedAtOnce("none", {"set job 1", "lpush q job"}), 2U);
+  for (const char* addition : {"lpush q j", "rpush q j", "sadd q j", "zadd q 1 j", "xadd q * f j"})
+    EXPECT_EQ(StartedAtOnce("additions", {"set job 1", addition}), 1U) << addition;
+  EXPECT_EQ(StartedAtOnce("additions", {"set job 1", "lpush {q} job", "lpush other job"}), 2U);
+  EXPECT_EQ(StartedAtOnce("additions", {"lpush a 1", "ltrim a 0 9", "get x", "del y", "lpush b 1"}), 5U);
+}
+
+TEST(PipelineOrderTest, OnlyTheSlotOfAnAdditionWaitsWithIt) {
+  EXPECT_EQ(StartedAtOnce("additions", {"set a 1", "lpush q a", "set b 1", "lpush q b", "mget a b"}), 3U);
+  EXPECT_EQ(StartedAtOnce("additions", {"set a 1", "lpush q a", "llen q", "mget {q}x y", "get y"}), 1U);
+  EXPECT_EQ(StartedAtOnce("additions", {"set a 1", "lpush q a", "client id", "get b"}), 1U);
+}
+
+// Whatever waits behind the first addition starts together with it, unless it needs a later store.
+TEST(PipelineOrderTest, DelayedCommandsStartAsSoonAsTheirStoresHaveEnded) {
+  TestServer server("", 1);
+  for (const char* name : {"set", "lpush", "append"}) server.Hold(name);
+  TestClient client(server.port());
+  std::string bytes;
+  for (const char* command :
+       {"lpush early 1", "set a 1", "lpush q a", "append {q}b 1", "ltrim q 0 9", "lpush r b"})
+    bytes += TestClient::Encode(command);
+  client.Send(bytes);
+  ASSERT_TRUE(TestServer::Until([&] { return server.Started() >= 2; }));
+  FakeRunner& runner = *server.runners[0];
+  const auto started_after_reply = [&](size_t held) {
+    size_t started = 0;
+    server.threads[0]->Call([&] {
+      std::exchange(runner.held_tasks[held], [] {})();
+      started = runner.started;
+    });
+    return started;
+  };
+  EXPECT_EQ(started_after_reply(1), 5U);
+  client.Close();
+  EXPECT_EQ(started_after_reply(2), 5U);
+  EXPECT_EQ(started_after_reply(3), 6U);
+  server.Release();
+}
+
 TEST(PipelineOrderTest, TheSettingAlsoOrdersConfinedScripts) {
-  for (const std::string setting : {"none", "writes"}) {
+  for (const std::string setting : {"additions", "writes"}) {
     TestServer server("ordered-pipelines " + setting, 1);
     server.Hold(FakeRunner::kBatches);
     const std::atomic<size_t>& batches = server.runners[0]->batches_started;
@@ -259,7 +300,7 @@ TEST(PipelineOrderTest, TheSettingAlsoOrdersConfinedScripts) {
     client.Send(TestClient::Encode({"eval", source, "1", "a"}) +
                 TestClient::Encode({"eval", source, "1", "b"}));
     ASSERT_TRUE(TestServer::Until([&] { return batches > 0; }));
-    server.threads[0]->Call([&] { EXPECT_EQ(batches, setting == "none" ? 2U : 1U); });
+    server.threads[0]->Call([&] { EXPECT_EQ(batches, setting == "additions" ? 2U : 1U); });
     server.Release();
   }
 }

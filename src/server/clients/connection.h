@@ -13,6 +13,7 @@
 #include "orrery/resp/input_buffer.h"
 #include "orrery/resp/request_parser.h"
 #include "orrery/runtime/stream.h"
+#include "server/clients/addition_order.h"
 #include "server/clients/client_host.h"
 #include "server/clients/flow_control.h"
 #include "server/clients/reply_guess.h"
@@ -63,6 +64,7 @@ class ClientConnection final : public runtime::StreamHandler {
   /// The command of the last pending reply. Null if there is none, or if its command has replied at once.
   const CommandEntry* last_pending() { return replies_.empty() ? nullptr : replies_.Back().command; }
   bool has_pending_replies() const { return !replies_.empty(); }
+  bool has_delayed_commands() const { return order_.has_delayed(); }
   /// Whether other commands are in flight or in the input.
   bool is_pipelined() const { return !replies_.empty() || !input_.empty(); }
   /// Whether the command must not overlap with the client's earlier and later ones.
@@ -184,6 +186,8 @@ class ClientConnection final : public runtime::StreamHandler {
   bool TakeSilence() { return std::exchange(session_.skip_next, false) || session_.replies_off; }
   void RunHere(const ClientCommand& command);
   void Hand(const ClientCommand& command);
+  void Start(const commands::CommandSpec& spec, commands::Args args, const Caller& caller, uint64_t number);
+  void StartDelayed();
   void RunFlush(const ClientCommand& command, const Caller& caller, uint64_t number);
   void Reject(const CommandEntry* entry, std::string_view error);
   void RejectProtocol();
@@ -242,6 +246,7 @@ class ClientConnection final : public runtime::StreamHandler {
 
   ReplyQueue replies_;
   ReplyWindow window_;
+  AdditionOrder order_;
   ReplyGuess reply_guess_;
   OutputThrottle throttle_;
   OutputLimitWatch output_limit_;

@@ -237,9 +237,36 @@ void ClientConnection::Hand(const ClientCommand& command) {
   if (ended_) StopWaiting();
   caller.shared_args = ShareIfLarge(command);
   if (entry.Has(commands::kDropsClientCaches)) return RunFlush(command, caller, number);
+  const auto delayed = [&] {
+    AdditionOrder::Delayed later{number, entry.spec, {}, caller};
+    later.args.Assign(args, caller.shared_args);
+    return later;
+  };
+  if (entry.pipeline_role == PipelineRole::kAddition && order_.MustDelayAddition(*entry.spec, args) &&
+      context_.config().ordered_pipelines != OrderedPipelines::kNone) {
+    order_.DelayAddition(delayed());
+  } else if (order_.MustDelayOther(*entry.spec, args)) {
+    order_.DelayOther(delayed());
+  } else {
+    Start(*entry.spec, args, caller, number);
+  }
+  if (entry.pipeline_role == PipelineRole::kStore) order_.OnStoreBegun();
+}
+
+void ClientConnection::Start(const commands::CommandSpec& spec, commands::Args args, const Caller& caller,
+                             uint64_t number) {
   // Capture only two words, so that the callback does not allocate.
-  context_.runner().Run(*entry.spec, args, caller,
+  context_.runner().Run(spec, args, caller,
                         [this, number](std::string&& reply) { Answer(number, std::move(reply)); });
+}
+
+// Also after the client has left, because later commands of its pipeline may have run already.
+void ClientConnection::StartDelayed() {
+  while (order_.has_delayed()) {
+    const std::optional<AdditionOrder::Delayed> due = order_.TakeDue();
+    if (!due) return;
+    Start(*due->spec, commands::ViewsOf(due->args), due->caller, due->number);
+  }
 }
 
 void ClientConnection::RunFlush(const ClientCommand& command, const Caller& caller, uint64_t number) {

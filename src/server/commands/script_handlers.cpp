@@ -20,8 +20,7 @@ void CallScript(ServerCall& call) {
   session.PassRightsTo(&*statement);
   const Config& config = call.worker.config();
   // With `rename-command`, a name in the source may mean another command.
-  const bool may_overlap = config.ordered_pipelines == OrderedPipelines::kNone &&
-                           config.command_names.empty() &&
+  const bool may_overlap = !OrdersAllWrites(config.ordered_pipelines) && config.command_names.empty() &&
                            call.worker.scripts().confined().Contains(*statement->script);
   PipelineOf(&call.worker, &call.client())
       .AddScript(std::move(*statement), may_overlap, session.caller(), call.DeferToPipeline().deliver);

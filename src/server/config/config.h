@@ -177,7 +177,7 @@ struct Config {
 
   // Transactions and scripts.
   commands::AtomicCommands atomic_commands = commands::AtomicCommands::kWrites;
-  OrderedPipelines ordered_pipelines = OrderedPipelines::kNone;
+  OrderedPipelines ordered_pipelines = OrderedPipelines::kAdditions;
   uint64_t busy_reply_threshold_ms = 5000;           ///< 0: a script never counts as busy
   uint64_t script_memory_bytes = uint64_t{1} << 30;  ///< per loop; 0: no limit
   storage::KeyEventSettings key_events;

@@ -377,6 +377,7 @@ std::vector<Setting> TransactionSettings() {
                              {"all", AtomicCommands::kAll}}),
       OneOf<OrderedPipelines>("ordered-pipelines", &Config::ordered_pipelines,
                               {{"none", OrderedPipelines::kNone},
+                               {"additions", OrderedPipelines::kAdditions},
                                {"writes", OrderedPipelines::kWrites},
                                {"all", OrderedPipelines::kAll}}),
       Number("busy-reply-threshold", &Config::busy_reply_threshold_ms, 0, kInt64Max, 0, "lua-time-limit"),

@@ -1,10 +1,20 @@
 #include "server/session/command_index.h"
 
 #include <algorithm>
+#include <string_view>
 
 #include "orrery/commands/dispatcher.h"
 
 namespace orrery::server {
+namespace {
+
+PipelineRole PipelineRoleOf(const commands::CommandSpec& spec) {
+  constexpr std::string_view kListingGroups[] = {"list", "set", "sorted-set", "geo", "stream"};
+  if ((spec.flags & commands::kDenyOom) == 0) return PipelineRole::kNone;
+  return std::ranges::count(kListingGroups, spec.group) > 0 ? PipelineRole::kAddition : PipelineRole::kStore;
+}
+
+}  // namespace
 
 CommandIndex::CommandIndex(std::initializer_list<std::span<const ServerCommand>> families)
     : table_(commands::CommandTable::Get()) {
@@ -38,6 +48,7 @@ bool CommandIndex::Bind(const ServerCommand& command) {
   const auto entry = std::ranges::find(entries_, command.full_name, &CommandEntry::full_name);
   if (entry == entries_.end()) return false;
   entry->handler = command.handler;
+  entry->pipeline_role = PipelineRole::kNone;
   entry->alone = entry->alone || command.alone;
   entry->hide_secrets = command.hide_secrets;
   entry->script = command.script;
@@ -51,6 +62,7 @@ void CommandIndex::Add(const commands::CommandSpec& spec, const commands::Comman
   entry.id = id_end();
   // These take several steps over several slots, which later commands of the same client must not overtake.
   entry.alone = commands::Dispatcher::RunsAlone(spec);
+  entry.pipeline_role = PipelineRoleOf(spec);
   entry.handling = parent == nullptr ? spec.handling : spec.handling | parent->handling;
   by_spec_.emplace(&spec, entries_.size());
   entries_.push_back(std::move(entry));

@@ -26,6 +26,13 @@ inline constexpr std::string_view kHiddenArgument = "(redacted)";
 /// How a command names the script that it runs.
 enum class ScriptKind : uint8_t { kNone, kSource, kDigest, kFunction };
 
+/// What a command means for the order of a pipeline. See AdditionOrder.
+enum class PipelineRole : uint8_t {
+  kNone,
+  kAddition,  ///< adds to a type that serves as a queue or an index, such as LPUSH or SADD
+  kStore,     ///< adds other data, such as SET or HSET
+};
+
 /// A command's spec, plus what the server needs to run it.
 struct CommandEntry {
   const commands::CommandSpec* spec = nullptr;
@@ -35,6 +42,7 @@ struct CommandEntry {
   SecretHider hide_secrets = nullptr;  ///< nullptr: the command has no secrets
   bool alone = false;                  ///< never overlaps with earlier or later commands of the same client
   ScriptKind script = ScriptKind::kNone;
+  PipelineRole pipeline_role = PipelineRole::kNone;
   uint16_t handling = 0;  ///< the spec's and its container's
 
   bool Has(commands::CommandFlag flag) const { return (spec->flags & flag) != 0; }

@@ -16,7 +16,7 @@ struct RunningCommands {
   RunningCommands With(const RunningCommands& more) const {
     return {slot == more.slot ? slot : std::nullopt, has_write || more.has_write};
   }
-  /// Whether the setting lets them run together. REQUIRES: there are several, and it is not kNone.
+  /// Whether the setting lets them run together. REQUIRES: there are several, and OrdersAllWrites.
   bool MayOverlap(OrderedPipelines setting) const {
     return slot || (setting == OrderedPipelines::kWrites && !has_write);
   }
