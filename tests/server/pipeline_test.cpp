@@ -260,20 +260,19 @@ TEST(PipelineOrderTest, AnAdditionWaitsForStoresInOtherSlots) {
 TEST(PipelineOrderTest, OnlyTheSlotOfAnAdditionWaitsWithIt) {
   EXPECT_EQ(StartedAtOnce("additions", {"set a 1", "lpush q a", "set b 1", "lpush q b", "mget a b"}), 3U);
   EXPECT_EQ(StartedAtOnce("additions", {"set a 1", "lpush q a", "llen q", "mget {q}x y", "get y"}), 1U);
-  EXPECT_EQ(StartedAtOnce("additions", {"set a 1", "lpush q a", "client id", "get b"}), 1U);
+  EXPECT_EQ(StartedAtOnce("additions", {"set a 1", "lpush q a", "select 1", "get b"}), 2U);
 }
 
-// Whatever waits behind the first addition starts together with it, unless it needs a later store.
 TEST(PipelineOrderTest, DelayedCommandsStartAsSoonAsTheirStoresHaveEnded) {
   TestServer server("", 1);
   for (const char* name : {"set", "lpush", "append"}) server.Hold(name);
   TestClient client(server.port());
   std::string bytes;
-  for (const char* command :
-       {"lpush early 1", "set a 1", "lpush q a", "append {q}b 1", "ltrim q 0 9", "lpush r b"})
+  for (const char* command : {"lpush early 1", "set a 1", "set b 1", "lpush q a", "append {q}b 1",
+                              "lpush r b", "set c 1", "lpush r c"})
     bytes += TestClient::Encode(command);
   client.Send(bytes);
-  ASSERT_TRUE(TestServer::Until([&] { return server.Started() >= 2; }));
+  ASSERT_TRUE(TestServer::Until([&] { return server.Started() >= 4; }));
   FakeRunner& runner = *server.runners[0];
   const auto started_after_reply = [&](size_t held) {
     size_t started = 0;
@@ -283,10 +282,10 @@ TEST(PipelineOrderTest, DelayedCommandsStartAsSoonAsTheirStoresHaveEnded) {
     });
     return started;
   };
-  EXPECT_EQ(started_after_reply(1), 5U);
-  client.Close();
-  EXPECT_EQ(started_after_reply(2), 5U);
-  EXPECT_EQ(started_after_reply(3), 6U);
+  EXPECT_EQ(started_after_reply(2), 4U);
+  EXPECT_EQ(started_after_reply(1), 7U);
+  client.Reset();
+  EXPECT_EQ(started_after_reply(3), 8U);
   server.Release();
 }
 

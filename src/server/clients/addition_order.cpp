@@ -17,8 +17,8 @@ void ForSlotOfEachKey(const commands::CommandSpec& spec, commands::Args args, co
 
 }  // namespace
 
-// Such an application keeps what belongs together in one slot, where it stays in order anyway. Its later
-// stores would wait behind the addition, and the next addition for them: a round trip for each tag.
+// Such an application keeps what belongs together in one slot, where it stays in order anyway. Otherwise a
+// store would wait behind an addition, and the next addition for that store: a round trip for each tag.
 bool AdditionOrder::HasHashTag(const commands::CommandSpec& spec, commands::Args args) {
   const commands::CallKeyWalk first(spec, args);
   return first.valid() && HashTag(args[first.position()]).size() < args[first.position()].size();

@@ -26,7 +26,12 @@ class AdditionOrder {
     Caller caller;
   };
 
-  void OnStoreBegun() { ++latest_stores_; }
+  /// Returns whether later additions wait for the store. If so, call OnStoreEnded at its reply.
+  bool OnStoreBegun(const commands::CommandSpec& spec, commands::Args args) {
+    if (has_delayed() && HasHashTag(spec, args)) return false;
+    ++latest_stores_;
+    return true;
+  }
   void OnStoreEnded(uint64_t number) { --(has_delayed() ? StoresWith(number) : latest_stores_); }
 
   bool has_delayed() const { return line_ != nullptr; }

@@ -64,7 +64,6 @@ class ClientConnection final : public runtime::StreamHandler {
   /// The command of the last pending reply. Null if there is none, or if its command has replied at once.
   const CommandEntry* last_pending() { return replies_.empty() ? nullptr : replies_.Back().command; }
   bool has_pending_replies() const { return !replies_.empty(); }
-  bool has_delayed_commands() const { return order_.has_delayed(); }
   /// Whether other commands are in flight or in the input.
   bool is_pipelined() const { return !replies_.empty() || !input_.empty(); }
   /// Whether the command must not overlap with the client's earlier and later ones.

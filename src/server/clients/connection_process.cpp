@@ -250,7 +250,8 @@ void ClientConnection::Hand(const ClientCommand& command) {
   } else {
     Start(*entry.spec, args, caller, number);
   }
-  if (entry.pipeline_role == PipelineRole::kStore) order_.OnStoreBegun();
+  if (entry.pipeline_role == PipelineRole::kStore)
+    replies_.At(number).is_awaited = order_.OnStoreBegun(*entry.spec, args);
 }
 
 void ClientConnection::Start(const commands::CommandSpec& spec, commands::Args args, const Caller& caller,

@@ -60,7 +60,7 @@ void ClientConnection::Answer(uint64_t number, std::string reply) {
   list_.OnCommandEnded(place.load, place.started_us, last_active_us_);
   --context_.metrics().pending_replies;
   if (alone_ == number) alone_.reset();
-  if (place.command->pipeline_role == PipelineRole::kStore) {
+  if (place.is_awaited) {
     order_.OnStoreEnded(number);
     if (order_.has_delayed()) StartDelayed();
   }

@@ -30,7 +30,8 @@ class ReplyQueue {
     RequestSize request;
     LoopWindow::Load load;
     bool done = false;
-    bool silent = false;  ///< CLIENT REPLY OFF or SKIP: the reply is dropped
+    bool silent = false;      ///< CLIENT REPLY OFF or SKIP: the reply is dropped
+    bool is_awaited = false;  ///< by later additions (AdditionOrder)
   };
 
   bool empty() const { return size_ == 0; }
@@ -40,7 +41,7 @@ class ReplyQueue {
   uint64_t Push() {
     if (size_ == ring_.size()) Grow();
     Place& place = ring_[(first_ + size_) & (ring_.size() - 1)];
-    place.done = place.silent = false;
+    place.done = place.silent = place.is_awaited = false;
     place.command = nullptr;
     place.request = {};
     place.preview.Clear();

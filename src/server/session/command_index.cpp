@@ -9,9 +9,11 @@ namespace orrery::server {
 namespace {
 
 PipelineRole PipelineRoleOf(const commands::CommandSpec& spec) {
-  constexpr std::string_view kListingGroups[] = {"list", "set", "sorted-set", "geo", "stream"};
+  constexpr std::string_view kAddingGroups[] = {"list", "set", "sorted-set", "geo", "stream"};
+  constexpr std::string_view kStoringGroups[] = {"string", "bitmap", "hyperloglog", "hash", "dynamo"};
   if ((spec.flags & commands::kDenyOom) == 0) return PipelineRole::kNone;
-  return std::ranges::count(kListingGroups, spec.group) > 0 ? PipelineRole::kAddition : PipelineRole::kStore;
+  if (std::ranges::count(kAddingGroups, spec.group) > 0) return PipelineRole::kAddition;
+  return std::ranges::count(kStoringGroups, spec.group) > 0 ? PipelineRole::kStore : PipelineRole::kNone;
 }
 
 }  // namespace
@@ -48,7 +50,6 @@ bool CommandIndex::Bind(const ServerCommand& command) {
   const auto entry = std::ranges::find(entries_, command.full_name, &CommandEntry::full_name);
   if (entry == entries_.end()) return false;
   entry->handler = command.handler;
-  entry->pipeline_role = PipelineRole::kNone;
   entry->alone = entry->alone || command.alone;
   entry->hide_secrets = command.hide_secrets;
   entry->script = command.script;

@@ -30,7 +30,7 @@ enum class ScriptKind : uint8_t { kNone, kSource, kDigest, kFunction };
 enum class PipelineRole : uint8_t {
   kNone,
   kAddition,  ///< adds to a type that serves as a queue or an index, such as LPUSH or SADD
-  kStore,     ///< adds other data, such as SET or HSET
+  kStore,     ///< adds to a string or a hash, such as SET or HSET
 };
 
 /// A command's spec, plus what the server needs to run it.

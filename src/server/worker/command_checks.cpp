@@ -93,7 +93,7 @@ CheckResult AwaitEarlierCommands(const Candidate& c) {
 }
 
 [[gnu::noinline]] CheckResult JoinRunningCommands(const Candidate& c, OrderedPipelines setting) {
-  if (c.is_queued()) return kRun;
+  if (c.entry.handler != nullptr || c.is_queued()) return kRun;
   RunningCommands running{commands::Dispatcher::SoleSlot(*c.entry.spec, c.args),
                           c.entry.Has(commands::kWrite)};
   if (c.client.has_pending_replies()) {
@@ -105,8 +105,6 @@ CheckResult AwaitEarlierCommands(const Candidate& c) {
 }
 
 CheckResult AwaitOtherSlots(const Candidate& c) {
-  // A handler may rely on the order within a slot, and cannot be delayed.
-  if (c.entry.handler != nullptr) return WaitIf(c.client.has_delayed_commands());
   const OrderedPipelines setting = c.worker.config().ordered_pipelines;
   return OrdersAllWrites(setting) ? JoinRunningCommands(c, setting) : kRun;
 }
