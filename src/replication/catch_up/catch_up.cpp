@@ -59,9 +59,11 @@ void CatchUp::TakeEvent(NodeId from, const EventMessage& message) {
       ++context_.stats.events_duplicate;
       break;
     case SlotReplica::Fit::kGap:
+      requester_.OnLaterEvent(slot);
       return OnGap(from, message);
     case SlotReplica::Fit::kNext:
       if (!TakeRoomFor(from, message.event)) return OnNoRoom(from, slot);
+      requester_.OnLaterEvent(slot);
       Apply(from, message);
       if (!replica.clock().Covers(dot)) return;
       break;
@@ -83,7 +85,7 @@ bool CatchUp::TakeRoomFor(NodeId from, const causality::EventPtr& event) {
 void CatchUp::OnNoRoom(NodeId from, SlotId slot) {
   ORRERY_MARK("event without room");
   if (context_.IsHome(slot, from)) return MergeFrom(from, slot);
-  context_.NoteLackOfRoom(slot, 0);
+  context_.NoteLackOfRoom(slot);
   AskHomes(slot);
 }
 

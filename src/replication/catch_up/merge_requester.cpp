@@ -30,6 +30,11 @@ void MergeRequester::Keep(NodeId from, const EventMessage& message) {
   if (merge.early_bytes <= kEarlyBytesMax) merge.early.push_back({from, message});
 }
 
+void MergeRequester::OnLaterEvent(SlotId slot) {
+  if (const auto it = resting_.find(slot); it != resting_.end())
+    it->second.has_source_changed = !ORRERY_MUTATION("resting-merges-ignore-events");
+}
+
 void MergeRequester::StartWaiting() {
   while (!waiting_.empty() && under_way_.size() < kUnderWayMax) {
     const auto [slot, wanted] = *waiting_.begin();
@@ -161,27 +166,39 @@ bool MergeRequester::TakeRoom(SlotId slot, size_t bytes, UnderWay* merge) {
   return false;
 }
 
-// Only another try shows whether the source has deleted rows. Tries take about a tenth of the time.
+// Only another try shows whether the source has deleted rows. Tries take at most a tenth of the time.
 void MergeRequester::Rest(SlotId slot) {
   constexpr uint64_t kRestUsMin = 1'000'000, kRestUsMax = 60'000'000;
   ORRERY_MARK("merge without room");
   const UnderWay& merge = under_way_.at(slot);
   const uint64_t now_us = context_.clock->MonotonicUs();
   const uint64_t rest_us = std::clamp(10 * (now_us - merge.begun_us), kRestUsMin, kRestUsMax);
-  const Resting resting{{merge.staging.source(), merge.what}, now_us + rest_us};
+  const Resting resting{
+      {merge.staging.source(), merge.what}, merge.new_bytes, now_us + rest_us, now_us + kRestUsMax};
   if (!ORRERY_MUTATION("resting-merges-keep-their-images")) ReleaseImage(slot, merge);
   Cancel(slot);
   resting_.emplace(slot, resting);
-  context_.NoteLackOfRoom(slot, rest_us);
+  context_.NoteLackOfRoom(slot);
+}
+
+// A try is long work for its source, which slows down the time limits of the whole cluster (Patience).
+bool MergeRequester::IsWorthATry(const Resting& resting, uint64_t now_us) const {
+  if (now_us < resting.earliest_us || ORRERY_MUTATION("merges-rest-forever")) return false;
+  return resting.has_source_changed || context_.room.HasRoomFor(resting.bytes_min) ||
+         now_us >= resting.latest_us || ORRERY_MUTATION("merges-try-in-vain");
 }
 
 void MergeRequester::EndRests(uint64_t now_us) {
   for (auto it = resting_.begin(); it != resting_.end();) {
     const auto [slot, resting] = *it++;
-    if (now_us < resting.until_us || ORRERY_MUTATION("merges-rest-forever")) continue;
+    if (!context_.Takes(slot) && !ORRERY_MUTATION("slots-of-others-wait-for-room")) {
+      resting_.erase(slot);
+      continue;
+    }
+    context_.NoteLackOfRoom(slot);
+    if (!IsWorthATry(resting, now_us)) continue;
     resting_.erase(slot);
-    if (context_.Takes(slot) || ORRERY_MUTATION("slots-of-others-wait-for-room"))
-      waiting_.emplace(slot, resting.merge);
+    waiting_.emplace(slot, resting.merge);
   }
   StartWaiting();
 }

@@ -43,6 +43,8 @@ class MergeRequester {
   /// Keeps an event that may follow the image, if one is being fetched. By the end of a long merge, no
   /// backlog may have it any more.
   void Keep(NodeId from, const EventMessage& message);
+  /// The slot has got a new event. It may be the deletion for which a merge without room is waiting.
+  void OnLaterEvent(SlotId slot);
 
   struct Fetched {
     NodeId source;
@@ -84,7 +86,10 @@ class MergeRequester {
   };
   struct Resting {
     Waiting merge;
-    uint64_t until_us = 0;
+    size_t bytes_min = 0;  ///< that the image has beyond our rows, unless the source has deleted some
+    uint64_t earliest_us = 0;
+    uint64_t latest_us = 0;
+    bool has_source_changed = false;
   };
 
   void StartWaiting();
@@ -96,6 +101,7 @@ class MergeRequester {
   void Count(SlotId slot, size_t bytes);
   bool TakeRoom(SlotId slot, size_t bytes, UnderWay* merge);
   void Rest(SlotId slot);
+  bool IsWorthATry(const Resting& resting, uint64_t now_us) const;
   void EndRests(uint64_t now_us);
 
   ShardContext& context_;

@@ -41,11 +41,11 @@ size_t ShardContext::W(SlotId slot, uint8_t requested) const {
 }
 
 // The margin covers the time until the next try has begun.
-void ShardContext::NoteLackOfRoom(SlotId slot, uint64_t rest_us) {
+void ShardContext::NoteLackOfRoom(SlotId slot) {
   constexpr uint64_t kMarginUs = 3'000'000;
   if (room.lacking_slots() == 0 && log)
     log("slot " + std::to_string(slot) + " cannot catch up until the disk has more room");
-  room.NoteLack(slot, clock->MonotonicUs() + rest_us + kMarginUs);
+  room.NoteLack(slot, clock->MonotonicUs() + kMarginUs);
 }
 
 Response ShardContext::GiveBack(const Request& request) {

@@ -84,8 +84,8 @@ struct ShardContext : ShardEnvironment {
   }
   /// Whether this node's disk can take data that another node could take as well: hints and new slots.
   bool HasRoom() const { return view->HasRoom(self.node); }
-  /// The slot stays behind for lack of room, and does not try again for rest_us.
-  void NoteLackOfRoom(SlotId slot, uint64_t rest_us);
+  /// The slot stays behind for lack of room. That counts for the next few seconds.
+  void NoteLackOfRoom(SlotId slot);
   /// The extra time that a message of this size may take, compared with a small one.
   static uint64_t TransportUs(size_t bytes) { return bytes / kBytesPerUsMin; }
   /// Must be the same on all nodes, because both ends of a link calculate with it.

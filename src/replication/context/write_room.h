@@ -40,6 +40,13 @@ class WriteRoom {
   bool TryTakeForMerge(SlotId slot, uint64_t bytes) {
     return !IsLarge(bytes) || TryTake({slot, Kind::kMerge}, bytes);
   }
+  bool HasRoomFor(uint64_t bytes) const {
+    return !IsLarge(bytes) || node_->disk_room_taken + RoomFor(bytes) <= node_->disk_room;
+  }
+  /// As far as the members have reported.
+  bool HavePeersRoomFor(uint64_t bytes) const {
+    return !IsLarge(bytes) || RoomFor(bytes) <= node_->peer_disk_room;
+  }
 
   /// The slot stays behind for lack of room. It counts as lacking until then, or until EndLack.
   void NoteLack(SlotId slot, uint64_t until_us) { lacking_until_us_[slot] = until_us; }

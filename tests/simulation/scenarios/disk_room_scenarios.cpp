@@ -141,6 +141,38 @@ TEST_F(TightHomeScenario, MergeWaitsUntilTheKeyIsDeleted) {
   ExpectToCatchUp();
 }
 
+// Regression: the home fetched the slot again and again. That counted as long work, so no time limit ended.
+TEST_F(TightHomeScenario, MergeIsNotRepeatedWhileNothingChanges) {
+  Tighten();
+  Miss(WithMembers("SADD", set_, kMembers));
+  ExpectToStayBehind();
+  const uint64_t tries = Times("merge without room");
+  RunFor(3 * kNoticedUs);
+  EXPECT_EQ(Times("merge without room"), tries);
+  EXPECT_TRUE(LacksRoom());
+  EXPECT_EQ(Do(home(1), 'm', "DEL"), ":1\r\n");
+  RunFor(kNoticedUs);
+  EXPECT_FALSE(LacksRoom());
+  Settle();
+}
+
+// Regression: the same, with an event that the home dropped each time.
+TEST_F(TightHomeScenario, EventIsNotRepeatedToAHomeWithoutRoom) {
+  Tighten();
+  MissTheSetInAPartition();
+  // Simulated members send no reports.
+  for (const size_t i : {1U, 2U}) cluster().node(home(i)).loop(0).shared().fill.peer_disk_room = 3000;
+  ExpectToStayBehind();
+  const uint64_t dropped = Times("event without room");
+  for (int i = 0; i < 5; ++i) {
+    EXPECT_EQ(Await(Send(home(1), {"SCARD", set_})), ":500\r\n");
+    RunFor(kNoticedUs);
+  }
+  EXPECT_EQ(Times("event without room"), dropped);
+  cluster().node(tight_).EnlargeDisk();
+  ExpectToCatchUp();
+}
+
 TEST_F(TightHomeScenario, EventWaitsUntilTheDiskIsEnlarged) {
   Tighten();
   MissTheSetInAPartition();

@@ -13,7 +13,7 @@ class SyncPace {
   /// Less is never too much, because some disks take long for any sync.
   static constexpr uint64_t kBytesMin = uint64_t{4} << 20;
   static constexpr uint64_t kBehindUs = 2'000'000;
-  /// A disk that takes longer for a sync is not slow. It hangs, and nobody should wait for it.
+  /// A disk that takes longer for a sync is not slow. It hangs, and writers should not wait for it.
   static constexpr uint64_t kHangingUs = 60'000'000;
 
   void OnBegun(uint64_t unsynced_bytes, uint64_t now_us) {
@@ -30,7 +30,7 @@ class SyncPace {
     ended_us_ = now_us;
   }
 
-  /// Whether the disk needs more than kBehindUs for these bytes. Soon false if nobody syncs them.
+  /// Whether the disk needs more than kBehindUs for these bytes. Soon false if no sync follows.
   bool IsBehind(uint64_t unsynced_bytes, uint64_t now_us) const {
     constexpr uint64_t kNextSyncUs = 500'000;
     if (now_us > (begun_us_ ? *begun_us_ + kHangingUs : ended_us_ + kNextSyncUs)) return false;
