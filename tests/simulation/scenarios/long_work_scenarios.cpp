@@ -504,6 +504,19 @@ TEST_F(UsualStepsScenario, ReadOfFewButLargeRowsPauses) {
 }
 
 // Regression: the loop stood still, and the node was taken for dead.
+TEST(KeyWalkScenario, FewLargeStringsMakeItPause) {
+  Options options = Scenario::Sizes();
+  options.shard.rows_between_breaks = 100;
+  Scenario s(options);
+  s.RunFor(kNoticedUs);
+  for (int i = 0; i < 40; ++i)
+    EXPECT_EQ(s.Await(s.Send(s.home(0), {"SET", std::to_string(i) + s.Key('a'), std::string(6000, 'v')})),
+              "+OK\r\n");
+  const uint64_t paused = Times("command paused");
+  EXPECT_TRUE(s.Await(s.Send(s.home(0), {"KEYS", "*"})).starts_with("*40\r\n"));
+  EXPECT_GT(Times("command paused"), paused);
+}
+
 TEST(SparseStringScenario, SourceInAnotherSlotMakesACommandPause) {
   Options options = Scenario::Sizes();
   options.slots = 2;
