@@ -85,9 +85,9 @@ TEST(ZoneWarningsTest, NameWhatALayoutCannotDo) {
 
 TEST(SlowDisksTest, WritesWaitOnlyForHalfOfTheMembersThatStillReport) {
   RestingCluster cluster("abc");
-  cluster.work(2).are_syncs_behind = true;
+  cluster.work(2).is_disk_behind = true;
   EXPECT_FALSE(cluster.health.AreDisksOverloaded());
-  cluster.work(3).are_syncs_behind = true;
+  cluster.work(3).is_disk_behind = true;
   EXPECT_TRUE(cluster.health.AreDisksOverloaded());
   cluster.view->disks[NodeId{1}] = replication::DiskState::kFailed;
   EXPECT_FALSE(cluster.health.AreDisksOverloaded());

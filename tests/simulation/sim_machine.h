@@ -82,7 +82,7 @@ class SimMachine final : public server::Machine, private server::Disk {
   void ReleaseSpare() override {}
   bool TakesWrites() override;
   std::unique_ptr<storage::RowStore> OpenStore(storage::RowStoreOptions options) override;
-  bool AreSyncsBehind() override { return false; }
+  bool IsBehind() override { return false; }
   void SetShortOfRoom(bool /*is_short*/) override {}
   void SetDataLimit(uint64_t /*bytes*/) override {}
   void SetScrub(const storage::ScrubOptions& /*options*/) override {}

@@ -115,8 +115,9 @@ class RocksDatabase {
   void SetScrub(const ScrubOptions& options);
   /// Stops the scrubber for good. Call this before destroying anything that on_damage uses.
   void StopScrub();
-  /// Whether the disk needs more than two seconds for the commits that are not synced yet. Cheap.
-  bool AreSyncsBehind() const;
+  /// Whether the syncs or the flushes do not keep up with the commits. Call this several times a second, on
+  /// one thread.
+  bool IsDiskBehind();
   /// While the disk is short of room, the database compacts even for a small gain.
   void SetShortOfRoom(bool is_short);
   /// Promises that the live data stays below this size; 0 withdraws the promise. The database then keeps its

@@ -10,7 +10,7 @@ constexpr uint8_t kCatchingUpFlag = 1;
 constexpr uint8_t kStoppingFlag = 2;
 constexpr uint8_t kWantsSummaryFlag = 4;
 constexpr uint8_t kHasSummaryFlag = 8;
-constexpr uint8_t kSyncsBehindFlag = 16;
+constexpr uint8_t kDiskBehindFlag = 16;
 
 void PutSettings(const SettingValues& settings, Encoder* out) {
   out->PutVarint(settings.size());
@@ -45,7 +45,7 @@ std::string EncodeReport(const MemberReport& report) {
   Encoder out(&bytes);
   out.PutU8((work.is_catching_up ? kCatchingUpFlag : 0) | (work.is_stopping ? kStoppingFlag : 0) |
             (report.wants_summary ? kWantsSummaryFlag : 0) | (report.summary ? kHasSummaryFlag : 0) |
-            (work.are_syncs_behind ? kSyncsBehindFlag : 0));
+            (work.is_disk_behind ? kDiskBehindFlag : 0));
   out.PutU64(work.view_hash);
   for (const uint64_t number :
        {work.hints, work.moves, report.sent_us, report.unix_us, report.echoed_us, report.held_us})
@@ -67,7 +67,7 @@ std::optional<MemberReport> DecodeReport(std::string_view bytes) {
   const uint8_t flags = in.GetU8();
   work.is_catching_up = (flags & kCatchingUpFlag) != 0;
   work.is_stopping = (flags & kStoppingFlag) != 0;
-  work.are_syncs_behind = (flags & kSyncsBehindFlag) != 0;
+  work.is_disk_behind = (flags & kDiskBehindFlag) != 0;
   work.view_hash = in.GetU64();
   for (uint64_t* number :
        {&work.hints, &work.moves, &report.sent_us, &report.unix_us, &report.echoed_us, &report.held_us})

@@ -17,7 +17,7 @@ struct MemberWork {
   uint64_t moves = 0;      ///< placements to take or to give, and slots to drop
   bool is_catching_up = false;
   bool is_stopping = false;
-  bool are_syncs_behind = false;  ///< it gets more writes than its disk can take
+  bool is_disk_behind = false;  ///< it gets more writes than its disk can take
 
   bool operator==(const MemberWork&) const = default;
 };

@@ -22,7 +22,7 @@ bool NodeHealth::AreDisksOverloaded() const {
     if (!view->IsAlive(member.id) || !member.HasShare()) continue;
     ++members;
     const MemberWork* work = WorkOf(member.id, taken_us);
-    if (work != nullptr && work->are_syncs_behind) ++behind;
+    if (work != nullptr && work->is_disk_behind) ++behind;
   }
   return behind > 0 && 2 * behind >= members;
 }

@@ -37,7 +37,7 @@ class Disk : public DiskRoom {
   virtual std::unique_ptr<storage::RowStore> OpenStore(storage::RowStoreOptions options) = 0;
 
   // RocksDatabase describes these.
-  virtual bool AreSyncsBehind() = 0;
+  virtual bool IsBehind() = 0;
   virtual void SetShortOfRoom(bool is_short) = 0;
   virtual void SetDataLimit(uint64_t bytes) = 0;
   virtual void SetScrub(const storage::ScrubOptions& options) = 0;

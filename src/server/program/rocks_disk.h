@@ -33,7 +33,7 @@ class RocksDisk final : public Disk {
   std::unique_ptr<storage::RowStore> OpenStore(storage::RowStoreOptions options) override {
     return database_->OpenShard(std::move(options));
   }
-  bool AreSyncsBehind() override { return database_->AreSyncsBehind(); }
+  bool IsBehind() override { return database_->IsDiskBehind(); }
   void SetShortOfRoom(bool is_short) override { database_->SetShortOfRoom(is_short); }
   void SetDataLimit(uint64_t bytes) override { database_->SetDataLimit(bytes); }
   void SetScrub(const storage::ScrubOptions& options) override { database_->SetScrub(options); }

@@ -102,8 +102,8 @@ void RocksDatabase::StopScrub() {
   engine_->scrubber().Stop();
 }
 
-bool RocksDatabase::AreSyncsBehind() const {
-  return engine_->instance()->AreSyncsBehind();
+bool RocksDatabase::IsDiskBehind() {
+  return engine_->instance()->IsDiskBehind();
 }
 
 void RocksDatabase::SetShortOfRoom(bool is_short) {

@@ -1,4 +1,5 @@
 #include "storage/rocks/rocks_instance.h"
+#include "storage/rocks/log/sync_pace.h"
 
 #include <rocksdb/listener.h>
 #include <rocksdb/write_buffer_manager.h>
@@ -159,6 +160,15 @@ bool RocksInstance::AreFlushesBehind() const {
     return db_->GetIntProperty(family, rocksdb::DB::Properties::kNumImmutableMemTable, &waiting) &&
            waiting >= 2;
   });
+}
+
+// A good disk is soon done with the memtables of a burst. Flushes that wait for room need deletions.
+bool RocksInstance::IsDiskBehind() {
+  constexpr std::chrono::milliseconds kBurst(600);
+  const auto now = std::chrono::steady_clock::now();
+  if (flushes_wait_ || !AreFlushesBehind()) flushes_kept_up_at_ = now;
+  const auto late = now - flushes_kept_up_at_;
+  return (late > kBurst && late < std::chrono::microseconds(SyncPace::kHangingUs)) || logs_->AreSyncsBehind();
 }
 
 Status RocksInstance::SyncWal() {

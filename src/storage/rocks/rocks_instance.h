@@ -7,6 +7,7 @@
 
 #include <array>
 #include <atomic>
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -54,7 +55,8 @@ class RocksInstance {
   bool AreFlushesBehind() const;
   /// Makes all commits so far durable. Waits for the disk.
   Status SyncWal();
-  bool AreSyncsBehind() const { return logs_->AreSyncsBehind(); }
+  /// See RocksDatabase.
+  bool IsDiskBehind();
   uint64_t sync_count() const { return logs_->sync_count(); }
   /// Fails with kFull while flushes wait.
   Status Flush();
@@ -121,6 +123,7 @@ class RocksInstance {
   std::atomic<uint64_t> range_deletions_written_ = 0;
   DeadBytes dead_bytes_;
   std::atomic<bool> flushes_wait_;
+  std::chrono::steady_clock::time_point flushes_kept_up_at_;
   std::atomic<uint64_t> none_among_first_ = UINT64_MAX;
   std::function<void()> on_corruption_;
   std::atomic<bool> corruption_told_ = false;
