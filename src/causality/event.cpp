@@ -77,8 +77,18 @@ std::string EncodeEvent(const Event& event) {
   return TakeBuffer(&gathered);
 }
 
+void EncodedChanges::Append(const RowChange& change) {
+  constexpr size_t kPieceBytes = size_t{256} << 10;
+  const size_t bytes_max = EncodedChangeBytesMax(change);
+  if (pieces.empty() || pieces.back().size() + bytes_max > pieces.back().capacity())
+    pieces.emplace_back().reserve(std::max(kPieceBytes, bytes_max));
+  Encoder out(&pieces.back());
+  EncodeChange(change, &out);
+  ++count;
+}
+
 // Reserves what the changes may need, because growing would copy them without a pause.
-std::string EncodeLargeEvent(const Event& event, const AfterPiece& after_step) {
+std::string EncodeLargeEvent(const Event& event, const AfterPiece& after_step, EncodedChanges first) {
   std::string bytes;
   Encoder out(&bytes);
   EncodeHead(event, &out);
@@ -87,13 +97,19 @@ std::string EncodeLargeEvent(const Event& event, const AfterPiece& after_step) {
     EncodeScope(scope, &out);
     after_step(bytes.size() - before);
   }
-  out.PutVarint(event.changes.size());
+  out.PutVarint(first.count + event.changes.size());
   size_t bytes_max = bytes.size();
+  for (const std::string& piece : first.pieces) bytes_max += piece.size();
   for (const RowChange& change : event.changes) {
     bytes_max += EncodedChangeBytesMax(change);
     after_step(0);
   }
   bytes.reserve(bytes_max);
+  for (std::string& stored : first.pieces) {
+    const std::string piece = std::move(stored);  // frees it
+    bytes.append(piece);
+    after_step(piece.size());
+  }
   for (const RowChange& change : event.changes) {
     const size_t before = bytes.size();
     EncodeChange(change, &out);

@@ -32,7 +32,7 @@ orrery_module(replication
     coordinator/change_feed.cpp coordinator/request_rows.cpp coordinator/slot_holds.cpp
     coordinator/receipts.cpp coordinator/reply_search.cpp
     coordinator/recent_expiries.cpp coordinator/coordinator_in_place.cpp coordinator/guesser.cpp
-    coordinator/execution.cpp coordinator/long_commands.cpp coordinator/watched_keys.cpp
+    coordinator/event_packer.cpp coordinator/execution.cpp coordinator/long_commands.cpp coordinator/watched_keys.cpp
     transactions/attempt_leader.cpp transactions/commit_record.cpp transactions/record_index.cpp
     transactions/record_recovery.cpp transactions/transaction_runner.cpp transactions/in_place_attempt.cpp
     transactions/attempt_guesses.cpp transactions/transaction_group.cpp transactions/transaction_lines.cpp

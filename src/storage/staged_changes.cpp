@@ -1,5 +1,6 @@
 #include "storage/staged_changes.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "orrery/base/marks.h"
@@ -229,9 +230,10 @@ Status StagedChanges::ChangeRow(const std::string& row_key, const std::vector<ca
   return Status::Ok();
 }
 
-Status StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* rows,
+Status StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* rows, ChangeSink* sink,
                                const AfterPiece& after_row) {
-  const size_t changes_max = view_->pending().InOrder(Table::kRows).size() + pasts_.size();
+  size_t changes_max = view_->pending().InOrder(Table::kRows).size() + pasts_.size();
+  if (sink != nullptr) changes_max = std::min(changes_max, sink->batch_size());
   event->scopes.reserve(scopes_.size());
   event->changes.reserve(changes_max);
   rows->reserve(changes_max);
@@ -242,6 +244,10 @@ Status StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* 
     if (added.empty() && past.removed.empty()) return;
     event->changes.push_back({std::string(row_key), std::move(past.removed), std::move(added)});
     rows->push_back({std::move(past.before), std::move(after)});
+    if (sink == nullptr || rows->size() < sink->batch_size()) return;
+    sink->Take(event->changes, *rows);
+    event->changes.clear();
+    rows->clear();
   };
   return VisitChanged({}, move, after_row);
 }

@@ -35,8 +35,9 @@ class StagedChanges {
   [[nodiscard]] Status ChangeRow(const std::string& row_key, const std::vector<causality::CellId>& removed,
                                  const causality::Row& after);
 
-  /// Puts all changes into the event. See Transaction::TakeEvent for `rows`. Only Discard may follow.
-  [[nodiscard]] Status MoveInto(causality::Event* event, std::vector<RowUpdate>* rows,
+  /// Puts all changes into the event. See Transaction::TakeEvent for `rows` and `sink`. Only Discard may
+  /// follow.
+  [[nodiscard]] Status MoveInto(causality::Event* event, std::vector<RowUpdate>* rows, ChangeSink* sink,
                                 const AfterPiece& after_row);
   /// Drops all changes, one at a time. after_row may pause.
   void Discard(const std::function<void()>& after_row);

@@ -433,7 +433,7 @@ causality::Event Transaction::TakeEvent(std::vector<RowUpdate>* rows) {
   return event;
 }
 
-void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* rows) {
+void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* rows, ChangeSink* sink) {
   event->slot = context_.slot;
   event->dot = context_.dot;
   event->hlc = context_.hlc;
@@ -444,7 +444,7 @@ void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* row
     event->changes.clear();
     rows->clear();
     if (status_.ok())
-      status_ = staged_->MoveInto(event, rows, std::bind_front(&Transaction::MayTakeBreakAfter, this));
+      status_ = staged_->MoveInto(event, rows, sink, std::bind_front(&Transaction::MayTakeBreakAfter, this));
     std::vector<KeyEvent> kept = std::move(key_events_);
     Discard();
     key_events_ = std::move(kept);
@@ -452,8 +452,9 @@ void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* row
   }
   event->scopes.reserve(scopes_.size());
   for (; !scopes_.empty(); MayTakeBreak()) event->scopes.push_back(scopes_.TakeFirst());
-  event->changes.reserve(touched_.size());
-  rows->reserve(touched_.size());
+  const size_t batch_size = sink != nullptr ? sink->batch_size() : SIZE_MAX;
+  event->changes.reserve(std::min(touched_.size(), batch_size));
+  rows->reserve(std::min(touched_.size(), batch_size));
   size_t count = 0;
   // The changes of a large event reuse the memory of the entries before them.
   for (; !touched_.empty(); Forget(touched_.begin())) {
@@ -463,6 +464,9 @@ void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* row
     if (count == event->changes.size()) event->changes.emplace_back();
     if (count == rows->size()) rows->emplace_back();
     if (TakeChange(row_key, &touched, &event->changes[count], &(*rows)[count])) ++count;
+    if (sink == nullptr || count < batch_size) continue;
+    sink->Take(std::span(event->changes).first(count), std::span(*rows).first(count));
+    count = 0;
   }
   event->changes.resize(count);
   rows->resize(count);

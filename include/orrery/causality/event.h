@@ -96,9 +96,17 @@ class EventReader {
   size_t changes_left_ = 0;
 };
 
+/// The first changes of a large event, for EncodeLargeEvent.
+struct EncodedChanges {
+  size_t count = 0;
+  std::vector<std::string> pieces;
+
+  void Append(const RowChange& change);
+};
+
 std::string EncodeEvent(const Event& event);
-/// The same bytes. Other events may be encoded while it pauses.
-std::string EncodeLargeEvent(const Event& event, const AfterPiece& after_step);
+/// The same bytes, as if the event also had the `first` changes. Other events may be encoded while it pauses.
+std::string EncodeLargeEvent(const Event& event, const AfterPiece& after_step, EncodedChanges first = {});
 EventPtr MakeEventPtr(const Event& event);
 /// Overwrites *event and reuses its memory. Returns false if the bytes are malformed: the peer that sent them
 /// is broken or hostile, and *event is unspecified.

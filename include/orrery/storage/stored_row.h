@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -29,6 +30,20 @@ struct StoredRow {
 struct RowUpdate {
   StoredRow before;
   causality::Row after;
+};
+
+/// Takes the changes of a large event a batch at a time, so that they need not all be in memory.
+class ChangeSink {
+ public:
+  explicit ChangeSink(size_t batch_size) : batch_size_(batch_size) {}
+  virtual ~ChangeSink() = default;
+
+  size_t batch_size() const { return batch_size_; }
+  /// rows: one for each change. May take breaks.
+  virtual void Take(std::span<const causality::RowChange> changes, std::span<const RowUpdate> rows) = 0;
+
+ private:
+  size_t batch_size_;
 };
 
 /// Whether the memory of a change is small enough to be kept for the next command.

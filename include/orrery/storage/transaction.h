@@ -318,8 +318,9 @@ class Transaction {
   void ForgetFailure() { status_ = Status::Ok(); }
   /// Overwrites *event, and leaves the transaction empty. *rows gets the row before and after each of the
   /// event's changes, in the same order. The coordinator can then apply the event without reading the rows
-  /// again. Reuses the memory of both. May set status(). REQUIRES: changed().
-  void TakeEvent(causality::Event* event, std::vector<RowUpdate>* rows);
+  /// again. Reuses the memory of both. May set status(). A sink gets all whole batches of changes, and only
+  /// the rest stays in *event and *rows. REQUIRES: changed().
+  void TakeEvent(causality::Event* event, std::vector<RowUpdate>* rows, ChangeSink* sink = nullptr);
   causality::Event TakeEvent(std::vector<RowUpdate>* rows = nullptr);
 
  private:

@@ -70,11 +70,12 @@ bool Coordinator::PrepareInPlace() {
     execution.step_bytes = 0;
     execution.key_events.clear();
     execution.TakeChanges(in_place_.Find(slots[i]));
-    runner_.RefuseWithoutRoom(&execution);
+    EventPacker packer = runner_.MakePacker();
+    runner_.RefuseWithoutRoom(&execution, packer);
     if (execution.has_event &&
         !CheckSizes(context_.options, ContentBytesOf(execution.event), execution.rows).ok())
       return false;
-    runner_.PackIfLarge(&execution);
+    runner_.PackIfLarge(&execution, &packer);
     if (!execution.status.ok()) return false;
     if (execution.has_event) erased_rows += context_.slots->At(slots[i]).StepsToErase(execution.event, sizes);
   }

@@ -7,7 +7,6 @@
 #include "orrery/causality/event.h"
 #include "orrery/replication/pending_request.h"
 #include "orrery/storage/transaction.h"
-#include "replication/context/shard_options.h"
 #include "replication/coordinator/coordinated_slot.h"
 
 namespace orrery::replication {
@@ -31,10 +30,8 @@ struct Execution {
   size_t step_bytes = 0;   ///< about how many bytes it takes to apply the event
   std::vector<storage::KeyEvent> key_events;
 
-  /// Takes the event, the key events and the status from the transaction.
-  void TakeChanges(storage::Transaction* transaction);
-  /// Sets `packed`, and frees what it replaces. Sets the status if the event is too large.
-  void Pack(const ShardOptions& options, storage::Breaks* breaks);
+  /// Takes the event, the key events and the status from the transaction. See TakeEvent for `sink`.
+  void TakeChanges(storage::Transaction* transaction, storage::ChangeSink* sink = nullptr);
   /// Call this when the event is no longer needed.
   void FreeIfLarge();
 };

@@ -189,33 +189,36 @@ bool RequestRunner::MayReadManyRows(const CoordinatedSlot& slot, const Request& 
 }
 
 void RequestRunner::RunBody(Execution* execution, storage::Transaction* transaction) {
+  EventPacker packer = MakePacker();
   execution->pending->request.step ? ExecuteStep(execution, std::move(*transaction))
-                                   : ExecuteCommand(execution, transaction);
-  PackIfLarge(execution);
+                                   : ExecuteCommand(execution, transaction, &packer);
+  PackIfLarge(execution, &packer);
 }
 
-void RequestRunner::ExecuteCommand(Execution* execution, storage::Transaction* transaction) {
+void RequestRunner::ExecuteCommand(Execution* execution, storage::Transaction* transaction,
+                                   EventPacker* packer) {
   PendingRequest& pending = *execution->pending;
   execution->is_malformed = !AttachRows(pending.request, transaction);
   if (!execution->is_malformed)
     context_.executor->Execute(pending.request, transaction, &pending.response.reply);
-  execution->TakeChanges(transaction);
-  RefuseWithoutRoom(execution);
+  execution->TakeChanges(transaction, packer);
+  RefuseWithoutRoom(execution, *packer);
 }
 
-void RequestRunner::RefuseWithoutRoom(Execution* execution) const {
+void RequestRunner::RefuseWithoutRoom(Execution* execution, const EventPacker& packer) const {
   if (!execution->has_event) return;
   const SlotId slot = execution->event.slot;
   if (context_.room.ForCommand(slot) >= context_.options.event_bytes_max) return;
   if (execution->pending != nullptr && MakesRoom(execution->pending->request)) return;
-  if (context_.room.TryTakeForCommand(slot, ContentBytesOf(execution->event))) return;
+  if (context_.room.TryTakeForCommand(slot, packer.content_bytes() + ContentBytesOf(execution->event)))
+    return;
   execution->status = Status::Refused(NoRoomFor(context_.room.ForCommand(slot)).reply);
   execution->has_event = false;
 }
 
-void RequestRunner::PackIfLarge(Execution* execution) {
-  if (!execution->has_event || !NeedsSlices(context_.options.slices, execution->event)) return;
-  execution->Pack(context_.options, &long_commands_);
+void RequestRunner::PackIfLarge(Execution* execution, EventPacker* packer) {
+  if (!execution->has_event || !packer->IsLarge(execution->event)) return;
+  packer->Pack(execution);
   if (!execution->status.ok()) return;
   execution->step_bytes += execution->packed->bytes.size();
   context_.room.TakeForEvent(execution->event.slot, execution->packed->bytes.size());

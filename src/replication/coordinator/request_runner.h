@@ -9,6 +9,7 @@
 #include "replication/coordinator/commit_tracker.h"
 #include "replication/coordinator/completions.h"
 #include "replication/coordinator/coordinated_slot.h"
+#include "replication/coordinator/event_packer.h"
 #include "replication/coordinator/execution.h"
 #include "replication/coordinator/long_commands.h"
 #include "replication/coordinator/recent_expiries.h"
@@ -54,10 +55,11 @@ class RequestRunner final : private storage::FoldRule, private storage::ExpiryWi
   bool Execute(CoordinatedSlot* slot, PendingPtr pending, ExecutionPtr* result);
   /// Goes on with the slot's paused command. Returns null where Execute returns false.
   ExecutionPtr Resume(SlotId slot, LongCommands::Until until);
-  /// May drop the event, and set the status.
-  void RefuseWithoutRoom(Execution* execution) const;
+  EventPacker MakePacker() { return {context_.options, &long_commands_}; }
+  /// May drop the event, and set the status. The packer may have some of its changes.
+  void RefuseWithoutRoom(Execution* execution, const EventPacker& packer) const;
   /// Prepares an event that needs slices. May set the status.
-  void PackIfLarge(Execution* execution);
+  void PackIfLarge(Execution* execution, EventPacker* packer);
   /// Returns whether it applied an event.
   bool Complete(Execution* execution);
   /// The transaction for the slot's next event. expects_changes: see Transaction::Context.
@@ -84,7 +86,7 @@ class RequestRunner final : private storage::FoldRule, private storage::ExpiryWi
   bool SettleInstant(Request* request) const;
   bool MayTakeLong(const CoordinatedSlot& slot, const Request& request) const;
   void RunBody(Execution* execution, storage::Transaction* transaction);
-  void ExecuteCommand(Execution* execution, storage::Transaction* transaction);
+  void ExecuteCommand(Execution* execution, storage::Transaction* transaction, EventPacker* packer);
   void ExecuteStep(Execution* execution, storage::Transaction&& fresh);
   bool Conclude(Execution* execution);
   bool AdoptPart(const CoordinatedSlot& slot, std::string_view bytes);
