@@ -85,13 +85,13 @@ template <typename Visit>
 Status StagedChanges::VisitChanged(const causality::ScopeRemoval& range, const Visit& visit,
                                    const AfterPiece& after_row) {
   const PendingBatch::Ordered& written = view_->pending().InOrder(Table::kRows);
-  auto next_written = written.lower_bound(SlotRowKey(slot_, range.prefix).view());
-  auto next_past = pasts_.lower_bound(range.prefix);
+  auto next_written = written.lower_bound(HeadedView(SlotRowKey(slot_, range.prefix).view()));
+  auto next_past = pasts_.lower_bound(HeadedView(range.prefix));
   while (next_written != written.end() || next_past != pasts_.end()) {
     const bool has_written = next_written != written.end();
     const std::string_view written_key = has_written ? next_written->first.substr(kSlotPrefixBytes) : "";
     const bool has_past = next_past != pasts_.end() && (!has_written || next_past->first <= written_key);
-    const std::string_view row_key = has_past ? next_past->first : written_key;
+    const std::string_view row_key = has_past ? std::string_view(next_past->first) : written_key;
     if (!range.Spans(row_key)) break;
     const PendingBatch::Change* const change =
         has_written && written_key == row_key ? next_written++->second : nullptr;
@@ -214,7 +214,7 @@ Status StagedChanges::ChangeRow(const std::string& row_key, const std::vector<ca
   if (before.row == after) return Status::Ok();
   if (Status s = WriteRow(row_key, before, after); !s.ok()) return s;
   view_->ForgetPassed();
-  auto past = pasts_.lower_bound(row_key);
+  auto past = pasts_.lower_bound(HeadedView(row_key));
   const bool has_past = past != pasts_.end() && past->first == row_key;
   const bool is_first = !has_past && !IsAdded(before.row);
   if (!is_first) bytes_ -= BytesOf(row_key, before.row);

@@ -12,6 +12,7 @@
 #include "orrery/storage/row_observer.h"
 #include "orrery/storage/scope_set.h"
 #include "orrery/storage/stored_row.h"
+#include "storage/batch/headed_key.h"
 
 namespace orrery::storage {
 
@@ -67,7 +68,7 @@ class StagedChanges {
   size_t bytes_ = 0;
   ScopeSet scopes_;
   /// By row key. A changed row has no entry if it was absent before.
-  std::map<std::string, Past, std::less<>> pasts_;
+  std::map<HeadedKey<std::string>, Past, ByHeadAndText> pasts_;
 };
 
 }  // namespace orrery::storage

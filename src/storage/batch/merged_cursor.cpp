@@ -13,7 +13,7 @@ MergedCursor::MergedCursor(ScanCommitted scan_committed, const PendingBatch& pen
       prefix_(prefix) {
   SeekCommitted(start);
   const PendingBatch::Ordered& order = pending_.InOrder(table_);
-  next_pending_ = order.lower_bound(start);
+  next_pending_ = order.lower_bound(HeadedView(start));
   pending_end_ = order.end();
   Settle();
 }
@@ -88,7 +88,7 @@ void MergedCursor::PassDeletion() {
     ++next_pending_;
   } else if (gap_end->starts_with(prefix_)) {
     SeekCommitted(*gap_end);
-    next_pending_ = pending_.InOrder(table_).lower_bound(*gap_end);
+    next_pending_ = pending_.InOrder(table_).lower_bound(HeadedView(*gap_end));
   } else {
     committed_ = nullptr;
     next_pending_ = pending_end_;
@@ -96,7 +96,7 @@ void MergedCursor::PassDeletion() {
 }
 
 std::string_view MergedCursor::key() const {
-  return at_ == Source::kPending ? next_pending_->first : committed_->key();
+  return at_ == Source::kPending ? std::string_view(next_pending_->first) : committed_->key();
 }
 
 std::string_view MergedCursor::value() const {

@@ -60,7 +60,7 @@ void PendingBatch::Retract(Table table, std::string_view key, uint64_t hash) {
   const uint32_t id = IdOf(table, key, hash);
   const auto last = static_cast<uint32_t>(--used_);
   --Of(table).changes;
-  Of(table).order.erase(key);
+  Of(table).order.erase(HeadedView(key));
   index_.Erase(hash, id);
   Recycle(&entries_[id]->value);
   if (id == last) return;
@@ -115,7 +115,7 @@ void PendingBatch::DeletePrefix(Table table, std::string_view prefix, std::strin
   if (!end.empty() && end == prefix) return;
   std::string until = end.empty() ? PrefixEnd(prefix) : std::string(end);
   PerTable& of = Of(table);
-  auto change = InOrder(table).lower_bound(prefix);
+  auto change = InOrder(table).lower_bound(HeadedView(prefix));
   for (; change != of.order.end() && IsBeforeEnd(change->first, until); change = of.order.erase(change)) {
     change->second->deleted = true;
     change->second->value.clear();

@@ -12,6 +12,7 @@
 #include "orrery/base/hash.h"
 #include "orrery/storage/row_store.h"
 #include "storage/batch/hash_index.h"
+#include "storage/batch/headed_key.h"
 
 namespace orrery::storage {
 
@@ -41,7 +42,7 @@ class PendingBatch {
     Table table = Table::kRows;
     bool deleted = false;
   };
-  using Ordered = std::map<std::string_view, Change*>;
+  using Ordered = std::map<HeadedView, Change*, ByHeadAndText>;
   /// Maps each prefix to the end of its deleted keys (empty: the end of the table). These ranges do not
   /// overlap, and none goes beyond its prefix.
   using Prefixes = std::map<std::string, std::string, std::less<>>;
