@@ -8,6 +8,12 @@
 #include "replication/catch_up/merge_bytes.h"
 
 namespace orrery::replication {
+namespace {
+
+constexpr uint64_t kMergeRestUsMin = 1'000'000;
+constexpr uint64_t kMergeRestUsMax = 60'000'000;
+
+}  // namespace
 
 void MergeRequester::Want(SlotId slot, NodeId source, What what) {
   if (Has(slot)) return;
@@ -44,7 +50,7 @@ void MergeRequester::StartWaiting() {
       continue;
     }
     UnderWay merge{MergeStaging(wanted.source, context_.random->Next64()), wanted.what,
-                   context_.clock->MonotonicUs()};
+                   context_.clock->MonotonicUs(), wanted.lack};
     Request(slot, &under_way_.emplace(slot, std::move(merge)).first->second);
   }
 }
@@ -166,31 +172,35 @@ bool MergeRequester::TakeRoom(SlotId slot, size_t bytes, UnderWay* merge) {
   return false;
 }
 
-// Only another try shows whether the source has deleted rows. Tries take at most a tenth of the time.
 void MergeRequester::Rest(SlotId slot) {
-  constexpr uint64_t kRestUsMin = 1'000'000, kRestUsMax = 60'000'000;
   ORRERY_MARK("merge without room");
   const UnderWay& merge = under_way_.at(slot);
   const uint64_t now_us = context_.clock->MonotonicUs();
-  const uint64_t rest_us = std::clamp(10 * (now_us - merge.begun_us), kRestUsMin, kRestUsMax);
+  const uint64_t doubled_us = ORRERY_MUTATION("rests-of-merges-stay-short") ? 0 : 2 * merge.lack.rest_us;
+  const uint64_t rest_us =
+      std::clamp(std::max(10 * (now_us - merge.begun_us), doubled_us), kMergeRestUsMin, kMergeRestUsMax);
+  const Lack lack{std::max(merge.new_bytes, merge.lack.bytes_min), rest_us};
   const Resting resting{
-      {merge.staging.source(), merge.what}, merge.new_bytes, now_us + rest_us, now_us + kRestUsMax};
+      {merge.staging.source(), merge.what, lack}, now_us, /*has_source_changed=*/merge.early_bytes > 0};
   if (!ORRERY_MUTATION("resting-merges-keep-their-images")) ReleaseImage(slot, merge);
   Cancel(slot);
   resting_.emplace(slot, resting);
   context_.NoteLackOfRoom(slot);
 }
 
-// A try is long work for its source, which slows down the time limits of the whole cluster (Patience).
+// Only another try shows whether the source has deleted rows. But a try is long work for the source, which
+// slows down the time limits of the whole cluster (Patience).
 bool MergeRequester::IsWorthATry(const Resting& resting, uint64_t now_us) const {
-  if (now_us < resting.earliest_us || ORRERY_MUTATION("merges-rest-forever")) return false;
-  return resting.has_source_changed || context_.room.HasRoomFor(resting.bytes_min) ||
-         now_us >= resting.latest_us || ORRERY_MUTATION("merges-try-in-vain");
+  const uint64_t rested_us = now_us - std::min(now_us, resting.since_us);
+  if (rested_us < kMergeRestUsMin || ORRERY_MUTATION("merges-rest-forever")) return false;
+  if (context_.room.HasRoomFor(resting.merge.lack.bytes_min) || ORRERY_MUTATION("merges-try-in-vain"))
+    return true;
+  return rested_us >= (resting.has_source_changed ? resting.merge.lack.rest_us : kMergeRestUsMax);
 }
 
 void MergeRequester::EndRests(uint64_t now_us) {
   for (auto it = resting_.begin(); it != resting_.end();) {
-    const auto [slot, resting] = *it++;
+    auto [slot, resting] = *it++;
     if (!context_.Takes(slot) && !ORRERY_MUTATION("slots-of-others-wait-for-room")) {
       resting_.erase(slot);
       continue;
@@ -198,6 +208,7 @@ void MergeRequester::EndRests(uint64_t now_us) {
     context_.NoteLackOfRoom(slot);
     if (!IsWorthATry(resting, now_us)) continue;
     resting_.erase(slot);
+    if (!resting.has_source_changed) resting.merge.lack.rest_us = 0;  // only a busy slot needs longer rests
     waiting_.emplace(slot, resting.merge);
   }
   StartWaiting();

@@ -70,10 +70,16 @@ class MergeRequester {
   std::vector<std::pair<SlotId, Status>> TakeDamaged() { return std::exchange(damaged_, {}); }
 
  private:
+  /// What the tries that found no room have shown.
+  struct Lack {
+    size_t bytes_min = 0;  ///< that the image has beyond our rows, unless the source has deleted some
+    uint64_t rest_us = 0;  ///< the pause before a new event leads to the next try
+  };
   struct UnderWay {
     MergeStaging staging;
     What what = What::kWhole;
     uint64_t begun_us = 0;
+    Lack lack = {};
     uint64_t heard_us = 0;
     size_t new_bytes = 0;                       ///< of the fetched rows that we lack
     std::unique_ptr<MergeTree> tree = nullptr;  ///< set once the source compares; watches our replica
@@ -83,12 +89,11 @@ class MergeRequester {
   struct Waiting {
     NodeId source;
     What what = What::kWhole;
+    Lack lack = {};
   };
   struct Resting {
     Waiting merge;
-    size_t bytes_min = 0;  ///< that the image has beyond our rows, unless the source has deleted some
-    uint64_t earliest_us = 0;
-    uint64_t latest_us = 0;
+    uint64_t since_us = 0;
     bool has_source_changed = false;
   };
 

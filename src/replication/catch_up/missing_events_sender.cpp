@@ -34,7 +34,7 @@ void MissingEventsSender::Send(NodeId peer, SlotId slot, const SlotClock& peer_c
   if (in_flight.told_behind || from.CoversEveryDotOf(replica->clock())) return;
   in_flight.until_us = std::max(in_flight.until_us, now_us + kPatienceUs);
   const auto events = replica->backlog().Since(from, replica->clock(), kSlotBytesMax);
-  if (!events || MayBeDropped(*events)) {
+  if (!events || MayBeDropped(peer, *events)) {
     if (haste == Haste::kHasWaited) return SendClock(peer, slot);
     if (MustCatchUpFirst(peer, *replica, peer_clock) || MayPruneSoon(*replica, peer_clock)) return;
     ORRERY_MARK("backlog no longer has what a peer lacks");
@@ -47,9 +47,10 @@ void MissingEventsSender::Send(NodeId peer, SlotId slot, const SlotClock& peer_c
 }
 
 // A peer without room would get the event again and again. Its merge waits for room instead.
-bool MissingEventsSender::MayBeDropped(const std::vector<EventPtr>& events) const {
-  return !events.empty() && !context_.room.HavePeersRoomFor(events.front()->bytes.size()) &&
-         !ORRERY_MUTATION("events-repeated-without-room");
+bool MissingEventsSender::MayBeDropped(NodeId peer, const std::vector<EventPtr>& events) const {
+  const size_t bytes = events.empty() ? 0 : events.front()->bytes.size();
+  if (!context_.room.IsLarge(bytes) || ORRERY_MUTATION("events-repeated-without-room")) return false;
+  return !context_.view->HasRoom(peer) || !context_.room.HavePeersRoomFor(bytes);
 }
 
 void MissingEventsSender::SendWhenIdle(const Key& key, const SlotClock& peer_clock, bool is_urgent) {

@@ -70,7 +70,7 @@ class MissingEventsSender {
   bool MustCatchUpFirst(NodeId peer, const SlotReplica& replica,
                         const causality::SlotClock& peer_clock) const;
   bool MayPruneSoon(const SlotReplica& replica, const causality::SlotClock& peer_clock) const;
-  bool MayBeDropped(const std::vector<causality::EventPtr>& events) const;
+  bool MayBeDropped(NodeId peer, const std::vector<causality::EventPtr>& events) const;
   void SendWhenIdle(const Key& key, const causality::SlotClock& peer_clock, bool is_urgent);
   bool RelayMore(const Key& key, InFlight* relay);
   void SendEvents(const Key& key, const std::vector<causality::EventPtr>& events, InFlight* in_flight);

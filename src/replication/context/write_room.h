@@ -20,6 +20,7 @@ class WriteRoom {
   /// node: may be null, which sets no limit. Writes of up to small_bytes take no room.
   WriteRoom(NodeFill* node, uint64_t small_bytes) : node_(node), small_bytes_(small_bytes) {}
 
+  bool IsLarge(uint64_t bytes) const { return bytes > small_bytes_ && node_ != nullptr; }
   /// The most bytes that a command may write. Less than would fit now, because the room may shrink
   /// until all homes have it.
   uint64_t ForCommand(SlotId slot) const;
@@ -43,7 +44,7 @@ class WriteRoom {
   bool HasRoomFor(uint64_t bytes) const {
     return !IsLarge(bytes) || node_->disk_room_taken + RoomFor(bytes) <= node_->disk_room;
   }
-  /// As far as the members have reported.
+  /// As far as those that have their reserve have reported.
   bool HavePeersRoomFor(uint64_t bytes) const {
     return !IsLarge(bytes) || RoomFor(bytes) <= node_->peer_disk_room;
   }
@@ -69,7 +70,6 @@ class WriteRoom {
   /// A large write is stored as pieces and then as rows, or in the log and then in a table file.
   static uint64_t RoomFor(uint64_t bytes) { return bytes / 2 * 5; }
 
-  bool IsLarge(uint64_t bytes) const { return bytes > small_bytes_ && node_ != nullptr; }
   bool TryTake(Write write, uint64_t bytes);
   /// Returns what the whole node has taken now.
   uint64_t SetTaken(Write write, uint64_t room);

@@ -156,7 +156,21 @@ TEST_F(TightHomeScenario, MergeIsNotRepeatedWhileNothingChanges) {
   Settle();
 }
 
-// Regression: the same, with an event that the home dropped each time.
+TEST_F(TightHomeScenario, SmallWritesDoNotKeepTheMergeBusy) {
+  Tighten();
+  Miss(WithMembers("SADD", set_, kMembers));
+  ExpectToStayBehind();
+  const uint64_t tries = Times("merge without room");
+  for (int second = 0; second < 60; ++second) {
+    Do(home(1), 'c', "INCRBY", {"1"});
+    RunFor(1'000'000);
+  }
+  EXPECT_LT(Times("merge without room") - tries, 8u);
+  cluster().node(tight_).EnlargeDisk();
+  ExpectToCatchUp();
+}
+
+// Regression: the coordinator sent the event again and again, and the home dropped it each time.
 TEST_F(TightHomeScenario, EventIsNotRepeatedToAHomeWithoutRoom) {
   Tighten();
   MissTheSetInAPartition();
