@@ -1,6 +1,7 @@
 #include "server/clients/addition_order.h"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include "orrery/commands/command_keys.h"
@@ -19,9 +20,12 @@ void ForSlotOfEachKey(const commands::CommandSpec& spec, commands::Args args, co
 
 // Such an application keeps what belongs together in one slot, where it stays in order anyway. Otherwise a
 // store would wait behind an addition, and the next addition for that store: a round trip for each tag.
-bool AdditionOrder::HasHashTag(const commands::CommandSpec& spec, commands::Args args) {
-  const commands::CallKeyWalk first(spec, args);
-  return first.valid() && HashTag(args[first.position()]).size() < args[first.position()].size();
+bool AdditionOrder::HasOnlyTaggedKeys(const commands::CommandSpec& spec, commands::Args args) {
+  for (commands::CallKeyWalk walk(spec, args); walk.valid(); walk.Next()) {
+    const std::string_view key = args[walk.position()];
+    if (HashTag(key).size() == key.size()) return false;
+  }
+  return true;
 }
 
 size_t& AdditionOrder::StoresWith(uint64_t number) {

@@ -28,7 +28,7 @@ class AdditionOrder {
 
   /// Returns whether later additions wait for the store. If so, call OnStoreEnded at its reply.
   bool OnStoreBegun(const commands::CommandSpec& spec, commands::Args args) {
-    if (has_delayed() && HasHashTag(spec, args)) return false;
+    if (has_delayed() && HasOnlyTaggedKeys(spec, args)) return false;
     ++latest_stores_;
     return true;
   }
@@ -36,7 +36,7 @@ class AdditionOrder {
 
   bool has_delayed() const { return line_ != nullptr; }
   bool MustDelayAddition(const commands::CommandSpec& spec, commands::Args args) const {
-    return (latest_stores_ > 0 || has_delayed()) && !HasHashTag(spec, args);
+    return (latest_stores_ > 0 || has_delayed()) && !HasOnlyTaggedKeys(spec, args);
   }
   bool MustDelayOther(const commands::CommandSpec& spec, commands::Args args) const {
     return has_delayed() && UsesADelayedSlot(spec, args);
@@ -59,7 +59,7 @@ class AdditionOrder {
     std::unordered_map<SlotId, size_t> keys_in;  ///< of the commands
   };
 
-  static bool HasHashTag(const commands::CommandSpec& spec, commands::Args args);
+  static bool HasOnlyTaggedKeys(const commands::CommandSpec& spec, commands::Args args);
   size_t& StoresWith(uint64_t number);
   bool UsesADelayedSlot(const commands::CommandSpec& spec, commands::Args args) const;
 
