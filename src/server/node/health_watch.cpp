@@ -88,8 +88,8 @@ void HealthWatch::Measure() {
   const auto lags = [](const LinkFacts& link) { return link.queued_bytes > kQueuedBytesOfLag; };
   own.is_catching_up = shared_.Load().is_catching_up || std::ranges::any_of(facts.links, lags);
   // Slots that move would keep the disk behind, however long the clients wait.
-  own.is_disk_behind = own.moves == 0 && shared_.config->Get()->appendfsync == AppendFsync::kEverySecond &&
-                       shared_.machine->disk().IsBehind();
+  own.is_disk_behind = shared_.machine->disk().IsBehind() && own.moves == 0 &&
+                       shared_.config->Get()->appendfsync == AppendFsync::kEverySecond;
   NoteHints(facts);
   NoteDiskRoom();
   history_.Observe(next_, first.loop().WallMs());

@@ -166,7 +166,7 @@ bool RocksInstance::AreFlushesBehind() const {
 bool RocksInstance::IsDiskBehind() {
   constexpr std::chrono::milliseconds kBurst(600);
   const auto now = std::chrono::steady_clock::now();
-  if (flushes_wait_ || !AreFlushesBehind()) flushes_kept_up_at_ = now;
+  if (flushes_wait_ || has_failed() || !AreFlushesBehind()) flushes_kept_up_at_ = now;
   const auto late = now - flushes_kept_up_at_;
   return (late > kBurst && late < std::chrono::microseconds(SyncPace::kHangingUs)) || logs_->AreSyncsBehind();
 }
