@@ -205,6 +205,17 @@ TEST_F(LargeValuesTest, SiblingsThatWouldFillARowAreRefused) {
   EXPECT_EQ(coordinator_->shard->stats().events_made, 2u);
 }
 
+TEST_F(LargeValuesTest, SiblingsAreAlsoCheckedInAnEventThatNeedsSlices) {
+  ShardOptions options;
+  options.row_bytes_max = 10'000;
+  options.slices.unsliced_max = 0;
+  Start(options, 1);
+  EXPECT_EQ(Run(entry_, {"SET", "k", "6000"}), "+OK\r\n");
+  EXPECT_EQ(Run(entry_, {"ADD", "k", "6000"}),
+            "-ERR the value with its siblings is larger than 10000 bytes\r\n");
+  EXPECT_EQ(coordinator_->shard->stats().events_made, 1u);
+}
+
 TEST_F(LargeValuesTest, OnlyTheClientOfATooLargeRequestGetsAnError) {
   ShardOptions options;
   options.request_bytes_max = 10'000;
