@@ -48,7 +48,7 @@ class AdditionOrder {
   std::optional<Delayed> TakeDue();
 
  private:
-  /// Stops a delayed addition, and all behind it, until the stores since the gate before have ended.
+  /// Stops a delayed addition, and all after it, until the stores since the gate before have ended.
   struct Gate {
     uint64_t number = 0;  ///< of the addition
     size_t stores = 0;
