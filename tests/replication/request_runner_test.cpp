@@ -61,6 +61,20 @@ TEST_F(RequestRunnerTest, OversizedEventChangesNothing) {
   EXPECT_TRUE(responses_[0].reply.starts_with("-ERR"));
 }
 
+// Regression: a release overtook the copies of its steps. They took the slot again, and further copies kept
+// it.
+TEST_F(RequestRunnerTest, RepeatedStepDoesNotRenewTheLease) {
+  constexpr uint64_t kLeaseTicks = 3;
+  const Request request =
+      StepRequest({}, id_, {.kind = Step::Kind::kAwait, .lease_ms = kLeaseTicks * kTickMs});
+  for (uint64_t tick = 0; tick < kLeaseTicks; ++tick) {
+    runner_.holds().Run(request, runner_.Begin(*slot_, /*expects_changes=*/true));
+    EXPECT_TRUE(runner_.holds().IsHeld(id_));
+    runner_.holds().Tick();
+  }
+  EXPECT_FALSE(runner_.holds().IsHeld(id_));
+}
+
 TEST_F(RequestRunnerTest, DoesNotReuseADotAfterTheSlotIsEmptied) {
   ExecuteWrite();
   runner_.Complete(execution_.get());

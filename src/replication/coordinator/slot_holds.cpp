@@ -128,7 +128,9 @@ SlotHolds::Effect SlotHolds::Run(const Request& request, storage::Transaction&& 
 SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold) {
   const Step& step = *request.step;
   hold->via = request.entry;
-  hold->lease_ms = step.lease_ms;
+  // A step that comes again after a broken link may belong to an attempt that has long ended.
+  const bool is_repeated = step.kind != Step::Kind::kRenew && step.sequence < hold->steps;
+  if (!is_repeated || ORRERY_MUTATION("repeated-steps-renew-the-lease")) hold->lease_ms = step.lease_ms;
   if (step.kind == Step::Kind::kRelease) {
     const auto verdict =
         IsCurrent(request.slot, *hold) ? StepReply::Verdict::kDone : StepReply::Verdict::kLost;
