@@ -81,12 +81,16 @@ void Entries::Clear() {
 }
 
 Order& Entries::OrderOf(Table table, SlotId slot) {
+  if (late_[slot] > 0) OrderLateEntries(slot);
+  return OrderWithoutLateEntries(table, slot);
+}
+
+Order& Entries::OrderWithoutLateEntries(Table table, SlotId slot) {
   std::unique_ptr<Orders>& orders = orders_[slot];
   if (orders == nullptr) {
     orders = std::make_unique<Orders>();
     for (const Table each : kResidentTables) (*orders)[NumberOf(each)].table = each;
   }
-  if (late_[slot] > 0) OrderLateEntries(slot);
   return (*orders)[NumberOf(table)];
 }
 
@@ -98,9 +102,14 @@ void Entries::NoteLate(const Entry& entry) {
 void Entries::OrderLateEntries(SlotId slot) {
   const Link* const head = &dirty_[slot];
   Link* at = head->previous;
-  for (int left = std::exchange(late_[slot], 0); left > 0 && at != head; --left, at = at->previous) {
-    if (auto* const entry = static_cast<Entry*>(at); IsLate(*entry)) AddToOrder(entry);
-  }
+  for (int left = std::exchange(late_[slot], 0); left > 0 && at != head; --left, at = at->previous)
+    OrderIfLate(static_cast<Entry*>(at));
+}
+
+void Entries::OrderIfLate(Entry* entry) {
+  if (!IsLate(*entry)) return;
+  Order& order = OrderWithoutLateEntries(entry->table(), LeadingSlot(entry->key()));
+  AddToOrder(entry, &order, order.Seek(entry->key()));
 }
 
 void Entries::NoteEmpty(Table table, SlotId slot) {
@@ -162,6 +171,12 @@ Order::Position Entries::DropIfNeedless(Order* order, Order::Position at) {
   return next;
 }
 
+// Only a complete order has late entries, and it stays complete without an absent key.
+void Entries::DropIfNeedless(const Entry& entry) {
+  Order& order = OrderWithoutLateEntries(entry.table(), LeadingSlot(entry.key()));
+  DropIfNeedless(&order, order.Seek(entry.key()));
+}
+
 void Entries::SetValue(Entry* entry, std::string_view value) {
   BytesOf(*entry) -= entry->cost();
   entry->SetValue(value);
@@ -189,7 +204,8 @@ void Entries::MarkDirty(Entry* entry, uint64_t record) {
 void Entries::MarkClean(Entry* entry) {
   if (!entry->is_dirty) return;
   const SlotId slot = LeadingSlot(entry->key());
-  if (IsLate(*entry) && !ORRERY_MUTATION("late-entry-never-ordered")) OrderLateEntries(slot);
+  // Without late entries, this may be one that Forget has just taken out of its order.
+  if (late_[slot] > 0 && !ORRERY_MUTATION("late-entry-never-ordered")) OrderIfLate(entry);
   if (entry->next == entry->previous) dirty_slots_.Remove(slot);
   dirty_bytes_ -= entry->cost();
   clean_bytes_ += entry->cost();

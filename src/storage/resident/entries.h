@@ -149,6 +149,8 @@ class Entries {
   /// Takes an entry out of its order unless one of its two gaps is known and the other is not. Frees it if
   /// it is clean. Returns the position of the next entry. REQUIRES: its state is kAbsent or kPassed.
   Order::Position DropIfNeedless(Order* order, Order::Position at);
+  /// The same for an entry that is ordered. Late entries stay late.
+  void DropIfNeedless(const Entry& entry);
 
   /// REQUIRES: the entry is ordered or late.
   void SetValue(Entry* entry, std::string_view value);
@@ -197,7 +199,9 @@ class Entries {
   static size_t NumberOf(Table table) {
     return table == Table::kRows ? 0 : 1 + static_cast<size_t>(table) - static_cast<size_t>(Table::kCounts);
   }
+  Order& OrderWithoutLateEntries(Table table, SlotId slot);
   void OrderLateEntries(SlotId slot);
+  void OrderIfLate(Entry* entry);
   size_t& BytesOf(const Entry& entry) { return entry.is_dirty ? dirty_bytes_ : clean_bytes_; }
   Order::Position TakeOutOfOrder(Order* order, Order::Position at);
   void DoomWithTree(Order* order, Order::Position first, Order::Position last);

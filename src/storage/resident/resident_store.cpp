@@ -302,12 +302,11 @@ void ResidentStore::SetAbsent(Entry* entry) {
   entries_->ClearValue(entry, Entry::State::kAbsent);
   // A key that comes and goes between two checkpoints never reaches its table.
   if (!entry->may_be_stored) entries_->MarkClean(entry);
-  if (!entry->is_ordered) {
-    if (entries_->MayBeLate(*entry)) entries_->Forget(entry);  // its order knows that it is absent
-    return;
+  if (entry->is_ordered) {
+    entries_->DropIfNeedless(*entry);
+  } else if (entries_->MayBeLate(*entry)) {
+    entries_->Forget(entry);  // its order knows that it is absent
   }
-  resident::Order& order = entries_->OrderOf(entry->table(), LeadingSlot(entry->key()));
-  entries_->DropIfNeedless(&order, order.Seek(entry->key()));
 }
 
 // ---- numbers ----
