@@ -130,6 +130,34 @@ TEST_F(ResidentStoreTest, BusyStoreCarriesStatesAndCountsInItsJournal) {
   EXPECT_EQ(*store_->Get(Table::kSlots, SlotPrefix(kSlot)), "state");
 }
 
+TEST_F(ResidentStoreTest, BusyStoreWritesAHotRowOnlyInEveryEighthSweep) {
+  limits_.journal_bytes = 4'000;
+  limits_.slice_bytes = 100;
+  ASSERT_TRUE(Start().ok());
+  const std::string hot = WithSlot(kSlot, "hot");
+  const auto stored = [&] { return *database_.OpenShard()->Get(Table::kRows, hot); };
+  uint64_t rounds = 0;
+  for (; !stored() && rounds < 5'000; ++rounds) {
+    store_->Put(Table::kRows, hot, std::to_string(rounds));
+    store_->Put(Table::kRows, Key(rounds), "v");
+    Commit();
+  }
+  constexpr uint64_t kRoundsPerJournal = 4'000 / 27;
+  EXPECT_GT(rounds, 4 * kRoundsPerJournal);
+  EXPECT_LT(rounds, 8 * kRoundsPerJournal);
+
+  // A row that has cooled down does not wait as long.
+  for (const char* const value : {"warm", "last"}) {
+    store_->Put(Table::kRows, hot, value);
+    Commit();
+  }
+  for (uint64_t i = 0; i < 4 * kRoundsPerJournal; ++i) {
+    store_->Put(Table::kRows, Key(rounds + i), "v");
+    Commit();
+  }
+  EXPECT_EQ(stored(), "last");
+}
+
 TEST_F(ResidentStoreTest, SnapshotCanBePreparedInSlices) {
   PutRows(25);
   for (const size_t stored : {10U, 20U, 25U}) {

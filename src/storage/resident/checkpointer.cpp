@@ -7,6 +7,17 @@
 #include "orrery/storage/slot_row_key.h"
 
 namespace orrery::storage::resident {
+namespace {
+
+// If a record becomes unreadable, its rows may fall back to what their table has. That must not be too old.
+constexpr uint8_t kCarriesMax = 7;
+
+bool IsWorthCarrying(const Entry& entry) {
+  if (entry.state() != Entry::State::kPresent || WeightOf(entry) > 1) return false;
+  return entry.table() == Table::kCounts || (entry.is_hot && entry.times_carried < kCarriesMax);
+}
+
+}  // namespace
 
 void Checkpointer::CloseRecord() {
   tick_bytes_ += journal_.open_bytes();
@@ -29,7 +40,7 @@ void Checkpointer::KeepPace(size_t logged_bytes) {
   const size_t room =
       std::min(15 * sixteenth - std::min(15 * sixteenth, journal_.needed_bytes()), sweep_->room_bytes_left);
   sweep_->room_bytes_left = room - std::min(room, logged_bytes);
-  SweepOn(1 + sweep_->entries_left * logged_bytes / (1 + room + logged_bytes), Carry::kStatesAndCounts);
+  SweepOn(1 + sweep_->entries_left * logged_bytes / (1 + room + logged_bytes), Carry::kWhatIsHot);
 }
 
 // Sweeps usually begin at twelve sixteenths. Then they free little more than is logged meanwhile, and the
@@ -144,8 +155,10 @@ size_t Checkpointer::WriteEntries(SlotId slot, const Due& due, Carry carry) {
 
 void Checkpointer::WriteFound(Carry carry) {
   for (Entry* const entry : found_) {
-    const bool is_count = entry->table() == Table::kCounts && entry->state() == Entry::State::kPresent;
-    if (is_count && TryCarry({Change::Kind::kPut, Table::kCounts, entry->key(), entry->value()}, carry)) {
+    if (IsWorthCarrying(*entry) &&
+        TryCarry({Change::Kind::kPut, entry->table(), entry->key(), entry->value()}, carry)) {
+      entry->is_hot = false;
+      ++entry->times_carried;
       entries_.MarkClean(entry);
       entries_.MarkDirty(entry, journal_.open().number);
     } else {

@@ -23,8 +23,10 @@ namespace orrery::storage::resident {
 /// order. It writes the entries that these records have made dirty, and then releases the records. So RocksDB
 /// gets ascending keys, which it inserts, flushes and compacts much faster than random ones.
 ///
-/// Under load, a slot's state and key counts would be dirty again soon. So a sweep *carries* them: it copies
-/// them to the open record, which costs far less than a write of their tables.
+/// Under load, a slot's state, its key counts and a *hot* entry (Entry::is_hot) would be dirty again soon. So
+/// a sweep *carries* them: it copies them to the open record, which costs far less than a write of their
+/// tables. See Balmau et al., "TRIAD: Creating Synergies Between Memory, Disk and Log in Log Structured
+/// Key-Value Stores", USENIX ATC 2017.
 ///
 /// An entry may have changes of the open record. That is safe, because both are in the same commit.
 class Checkpointer {
@@ -70,7 +72,7 @@ class Checkpointer {
   void EmptyJournal();
 
  private:
-  enum class Carry : uint8_t { kNothing, kStatesAndCounts };
+  enum class Carry : uint8_t { kNothing, kWhatIsHot };
 
   struct Sweep {
     uint64_t records_end = 0;

@@ -165,8 +165,8 @@ void ResidentStore::Redo(const resident::Change& change) {
     change.patch.ApplyTo(&value);
     SetDirtyValue(entry, value);
   } else {
-    // The table has the key's value. This holds for a patch without a base, too: the record with the base was
-    // deleted by a checkpoint that came after the patch.
+    // The table has the key's value. A patch has no base if a later sweep has deleted that record. That sweep
+    // has written the value to the table, or carried it to a record that is still to come.
     entries_->Forget(entry);
   }
 }

@@ -88,11 +88,15 @@ class Entry : public Link {
   uint32_t dirty_since = 0;
   /// The keys between this entry and the next one of its slot's order.
   Gap gap = Gap::kUnknown;
+  /// How often a sweep has carried it since it became dirty (Checkpointer).
+  uint8_t times_carried = 0;
   bool is_ordered : 1 = false;
   /// The disk lacks its latest change.
   bool is_dirty : 1 = false;
   /// It was used since eviction last looked at it.
   bool is_used : 1 = false;
+  /// For a dirty entry: whether a record after dirty_since has changed it again.
+  bool is_hot : 1 = false;
   /// For a dirty entry: whether the disk may have an older value.
   bool may_be_stored : 1 = true;
   /// False if the last thing that the journal says of the key is that the disk has it.

@@ -277,8 +277,10 @@ void ResidentStore::NoteStored(Entry* entry, std::optional<std::string_view> val
 
 void ResidentStore::MakeDirty(Entry* entry, bool may_be_stored, size_t value_bytes) {
   entry->may_be_journaled = true;
+  entry->is_hot = entry->is_dirty && entry->dirty_since != static_cast<uint32_t>(journal_->open().number);
   if (entry->is_dirty) return;
   entry->may_be_stored = may_be_stored;
+  entry->times_carried = 0;
   entries_->MarkDirty(entry, journal_->open().number);
   journal_->open().entries += resident::WeightOf(value_bytes);
 }
