@@ -1,6 +1,7 @@
 #include "storage/rocks/space/rocks_compaction.h"
 
 #include <rocksdb/metadata.h>
+#include <rocksdb/version.h>
 
 #include <algorithm>
 
@@ -14,6 +15,17 @@ int DeepestFreeLevel(const rocksdb::ColumnFamilyMetaData& family) {
   size_t level = 0;
   while (level + 1 < family.levels.size() && family.levels[level + 1].files.empty()) ++level;
   return static_cast<int>(level);
+}
+
+// RocksDB has no call for this, but does it when deletions are enabled again. The calls nest, so a checkpoint
+// that is being made keeps its files.
+void DeleteObsoleteFiles(rocksdb::DB* db) {
+  if (!db->DisableFileDeletions().ok()) return;
+#if ROCKSDB_MAJOR < 9
+  db->EnableFileDeletions(/*force=*/false).PermitUncheckedError();
+#else
+  db->EnableFileDeletions().PermitUncheckedError();
+#endif
 }
 
 }  // namespace
@@ -36,7 +48,12 @@ bool ManualCompactor::Compact(const LostRange& range) {
   options.canceled = &stopping_;
   const rocksdb::Slice first = ToSlice(range.first);
   const rocksdb::Slice last = ToSlice(range.last);
-  return instance_.db().CompactRange(options, instance_.family(range.table), &first, &last).ok();
+  const bool is_done =
+      instance_.db().CompactRange(options, instance_.family(range.table), &first, &last).ok();
+  // An automatic compaction may have ended while CompactRange kept its inputs alive. These would stay until
+  // RocksDB's next job, which may never come.
+  DeleteObsoleteFiles(&instance_.db());
+  return is_done;
 }
 
 bool ManualCompactor::SpreadLevelZero(Table table) {
