@@ -54,5 +54,17 @@ TEST(SyncPaceTest, SlowSyncSetsALimitThatSmallOnesLiftAgain) {
   EXPECT_FALSE(pace.IsBehind(41 * kMb, 70 * kSecond)) << "the disk hangs";
 }
 
+TEST(SyncPaceTest, FlushesAreLateAfterABurstAndUntilTheDiskHangs) {
+  constexpr uint64_t kSecond = 1'000'000;
+  SyncPace pace;
+  EXPECT_FALSE(pace.AreFlushesLate(kSecond));
+  pace.OnFlushesKeptUp(kSecond);
+  EXPECT_FALSE(pace.AreFlushesLate(kSecond + kSecond / 2));
+  EXPECT_TRUE(pace.AreFlushesLate(2 * kSecond));
+  EXPECT_FALSE(pace.AreFlushesLate(62 * kSecond));
+  pace.OnFlushesKeptUp(62 * kSecond);
+  EXPECT_FALSE(pace.AreFlushesLate(62 * kSecond));
+}
+
 }  // namespace
 }  // namespace orrery::storage

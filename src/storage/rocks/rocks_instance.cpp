@@ -1,5 +1,4 @@
 #include "storage/rocks/rocks_instance.h"
-#include "storage/rocks/log/sync_pace.h"
 
 #include <rocksdb/listener.h>
 #include <rocksdb/write_buffer_manager.h>
@@ -162,13 +161,9 @@ bool RocksInstance::AreFlushesBehind() const {
   });
 }
 
-// A good disk is soon done with the memtables of a burst. Flushes that wait for room need deletions.
+// Flushes that wait for room need deletions, which must not be held back.
 bool RocksInstance::IsDiskBehind() {
-  constexpr std::chrono::milliseconds kBurst(600);
-  const auto now = std::chrono::steady_clock::now();
-  if (flushes_wait_ || has_failed() || !AreFlushesBehind()) flushes_kept_up_at_ = now;
-  const auto late = now - flushes_kept_up_at_;
-  return (late > kBurst && late < std::chrono::microseconds(SyncPace::kHangingUs)) || logs_->AreSyncsBehind();
+  return logs_->IsDiskBehind(/*has_flush_backlog=*/!flushes_wait_ && !has_failed() && AreFlushesBehind());
 }
 
 Status RocksInstance::SyncWal() {

@@ -7,7 +7,6 @@
 
 #include <array>
 #include <atomic>
-#include <chrono>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -123,7 +122,6 @@ class RocksInstance {
   std::atomic<uint64_t> range_deletions_written_ = 0;
   DeadBytes dead_bytes_;
   std::atomic<bool> flushes_wait_;
-  std::chrono::steady_clock::time_point flushes_kept_up_at_;
   std::atomic<uint64_t> none_among_first_ = UINT64_MAX;
   std::function<void()> on_corruption_;
   std::atomic<bool> corruption_told_ = false;

@@ -251,9 +251,11 @@ IOStatus LogFiles::Sync() {
   return synced;
 }
 
-bool LogFiles::AreSyncsBehind() const {
+bool LogFiles::IsDiskBehind(bool has_flush_backlog) {
   const std::lock_guard lock(state_->mutex);
-  return state_->pace.IsBehind(state_->UnsyncedBytes(), SteadyUs());
+  const uint64_t now_us = SteadyUs();
+  if (!has_flush_backlog) state_->pace.OnFlushesKeptUp(now_us);
+  return state_->pace.AreFlushesLate(now_us) || state_->pace.IsBehind(state_->UnsyncedBytes(), now_us);
 }
 
 bool LogFiles::has_logs() const {

@@ -29,8 +29,8 @@ class LogFiles {
 
   /// Makes everything durable that was appended to any log before the call, including the names of new logs.
   rocksdb::IOStatus Sync();
-  /// Whether the logs grow faster than Sync makes them durable (SyncPace).
-  bool AreSyncsBehind() const;
+  /// Whether the logs grow faster than Sync makes them durable, or a backlog of flushes lasts (SyncPace).
+  bool IsDiskBehind(bool has_flush_backlog);
   /// Whether RocksDB has created a log through env().
   bool has_logs() const;
   /// How often a log was synced, by Sync or by RocksDB.

@@ -6,8 +6,9 @@
 
 namespace orrery::storage {
 
-/// Tells from the syncs of the log whether more is written than the disk can take. The kernel hides that for
-/// a long time, until a flush has to wait for all of it. Pure: the caller supplies the monotonic time.
+/// Tells from the syncs of the log, and from late flushes, whether more is written than the disk can take.
+/// The kernel hides that for a long time, until a flush has to wait for all of it. Pure: the caller supplies
+/// the monotonic time.
 class SyncPace {
  public:
   /// Less is never too much, because some disks take long for any sync.
@@ -38,7 +39,16 @@ class SyncPace {
     return unsynced_bytes > (is_overdue ? kBytesMin : bytes_max_);
   }
 
+  void OnFlushesKeptUp(uint64_t now_us) { flushes_kept_up_us_ = now_us; }
+  /// A good disk is soon done with the memtables of a burst.
+  bool AreFlushesLate(uint64_t now_us) const {
+    constexpr uint64_t kBurstUs = 600'000;
+    const uint64_t late_us = now_us - flushes_kept_up_us_.value_or(now_us);
+    return late_us > kBurstUs && late_us < kHangingUs;
+  }
+
  private:
+  std::optional<uint64_t> flushes_kept_up_us_;
   std::optional<uint64_t> begun_us_;  ///< of the sync that is running
   uint64_t syncing_bytes_ = 0;
   uint64_t ended_us_ = 0;
