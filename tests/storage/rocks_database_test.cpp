@@ -10,6 +10,7 @@
 #include <thread>
 #include <vector>
 
+#include "orrery/storage/disk_read.h"
 #include "orrery/storage/may_have_any.h"
 #include "storage/rows/scan_progress.h"
 #include "storage/store_harness.h"
@@ -132,6 +133,22 @@ TEST_F(RocksDatabaseTest, DeletesAPrefixAmongManyDeletedKeys) {
   const auto cursor = store_->Scan(Table::kRows, "");
   ASSERT_TRUE(cursor->Valid());
   EXPECT_EQ(cursor->key(), "rox");
+}
+
+TEST_F(RocksDatabaseTest, ReadAheadMayGiveUpAmongManyDeletedKeys) {
+  PutRows(101);
+  for (int i = 0; i < 100; ++i) store_->Delete(Table::kRows, "row " + std::to_string(100000 + i));
+  ASSERT_TRUE(store_->Commit(Durability::kMemory).ok());
+  std::promise<std::function<void()>> report;
+  const auto store =
+      database_->OpenShard({.post = [&](std::function<void()> task) { report.set_value(std::move(task)); }});
+  auto posted = report.get_future();
+  std::vector<DiskRead> results;
+  store->ReadSoon({{.key = "row", .rows_max = 5, .skips_max = 50}, {.key = "row", .rows_max = 5}},
+                  [&](std::vector<DiskRead>&& done) { results = std::move(done); });
+  posted.get()();
+  EXPECT_EQ(results.at(0).outcome, DiskRead::Outcome::kNothing);
+  EXPECT_EQ(results.at(1).rows, (Rows{{"row 100100", Value(100)}}));
 }
 
 TEST_F(RocksDatabaseTest, ReportsProblemsToTheCallersLogAndWritesNoLogFile) {

@@ -26,6 +26,8 @@ constexpr size_t kGuessesMax = 64;
 constexpr size_t kWholeKeyRows = 512;
 constexpr size_t kFirstKeyRows = 16;
 constexpr size_t kPageRowsMax = 2048;
+// A queue begins with the deleted rows of all its pops. Commands on lists find their rows through the index.
+constexpr uint64_t kListSkipsMax = 512;
 
 RowTag TagOfGroup(std::string_view group) {
   if (group == "hash") return RowTag::kHash;
@@ -129,9 +131,9 @@ class MissGuesser {
     return true;
   }
 
-  void WantFirstRows(size_t count) {
+  void WantFirstRows(size_t count, uint64_t skips_max = 0) {
     if (store_.LacksRun(storage::Table::kRows, prefix_, prefix_, kFirstKeyRows))
-      reads_.push_back({storage::Table::kRows, prefix_, count});
+      reads_.push_back({.key = prefix_, .rows_max = count, .skips_max = skips_max});
   }
 
   // Of a cold collection, other commands get the first rows. Most collections have no more.
@@ -146,7 +148,7 @@ class MissGuesser {
     const ElementRange& elements = spec.elements;
     if (elements.is_whole_key) return WantFirstRows(kWholeKeyRows);
     if (elements.first == 0) {
-      if (is_cold) WantFirstRows(kFirstKeyRows);
+      if (is_cold) WantFirstRows(kFirstKeyRows, tag == RowTag::kList ? kListSkipsMax : 0);
       return;
     }
     for (size_t i = elements.first; i < args.size() && guesses_ < kGuessesMax; i += elements.step)

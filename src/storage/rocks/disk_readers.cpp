@@ -73,7 +73,8 @@ void DiskReaders::Run() {
 // After an error, the loop reads the key itself and deals with the damage.
 void DiskReaders::Read(DiskRead* read, size_t* room) const {
   if (read->is_walk()) {
-    RocksCursor cursor(instance_, read->table, read->key, read->start(), nullptr, nullptr, nullptr);
+    RocksCursor cursor(instance_, read->table, read->key, read->start(), nullptr, nullptr, nullptr,
+                       read->skips_max);
     return read->TakeRows(&cursor);
   }
   rocksdb::PinnableSlice value;

@@ -14,7 +14,7 @@ namespace orrery::storage {
 
 RocksCursor::RocksCursor(std::shared_ptr<RocksInstance> instance, Table table, std::string_view prefix,
                          std::string_view start, const rocksdb::Snapshot* snapshot,
-                         DeletedRanges* deleted_ranges, ScanProgress* progress)
+                         DeletedRanges* deleted_ranges, ScanProgress* progress, uint64_t skips_max)
     : instance_(std::move(instance)),
       table_(table),
       deleted_ranges_(DeletedRanges::Covers(table) && DeletedRanges::IsOfOneSlot(prefix) ? deleted_ranges
@@ -24,7 +24,7 @@ RocksCursor::RocksCursor(std::shared_ptr<RocksInstance> instance, Table table, s
       end_(PrefixEnd(prefix)),
       end_slice_(end_),
       snapshot_(snapshot) {
-  Open(deleted_ranges_ == nullptr ? 0 : DeletedRanges::kWorthNoting);
+  Open(deleted_ranges_ == nullptr ? skips_max : DeletedRanges::kWorthNoting);
   Seek(start);
 }
 

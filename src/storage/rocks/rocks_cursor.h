@@ -17,14 +17,14 @@ namespace orrery::storage {
 /// Iterates over committed entries.
 ///   - snapshot: if null, the cursor shows what is committed when it is created.
 ///   - deleted_ranges: the cursor skips these ranges, and adds new ones that it finds. If null, it passes all
-///     deleted entries one by one. Must outlive the cursor.
+///     deleted entries one by one, and fails after skips_max in a row (0: never). Must outlive the cursor.
 ///   - progress: may be null. Must outlive the cursor.
 class RocksCursor final : public Cursor {
  public:
   /// REQUIRES: start >= prefix.
   RocksCursor(std::shared_ptr<RocksInstance> instance, Table table, std::string_view prefix,
               std::string_view start, const rocksdb::Snapshot* snapshot, DeletedRanges* deleted_ranges,
-              ScanProgress* progress);
+              ScanProgress* progress, uint64_t skips_max = 0);
 
   bool Valid() const override;
   void Next() override;
