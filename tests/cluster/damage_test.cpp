@@ -13,6 +13,7 @@
 #include <system_error>
 
 #include "cluster/load.h"
+#include "cluster/small_disk.h"
 
 namespace orrery::cluster {
 namespace {
@@ -312,6 +313,27 @@ TEST_F(DamagedLoneNodeTest, ItsFirstNewcomerGetsAllRowsButThoseOfTheDamagedBlock
   }
   EXPECT_TRUE(Eventually([&] { return nodes_.HaveConverged(keys); }, 60));
   EXPECT_LE(lost, 20) << "a block has 4 KB";
+}
+
+class TightDiskDamageTest : public DamageTest {
+ protected:
+  TightDiskDamageTest() : DamageTest({"--disk-reserve", "1mb"}, {.started = kVictim}) {}
+};
+
+TEST_F(TightDiskDamageTest, DamagedFilesMakeRoomForTheRepair) {
+  std::filesystem::create_directories(nodes_.dir(kVictim));
+  const SmallDisk disk(nodes_.dir(kVictim));
+  if (!disk.mounted()) GTEST_SKIP() << "mounting a small file system requires root";
+  nodes_.Start(kVictim);
+  Fill();
+  Stop(SIGTERM);
+  FlipByte();
+  disk.FillAllBut(12 << 20);
+  nodes_.Start(kVictim);
+  ASSERT_TRUE(nodes_.WaitUntilServing());
+  ScrubEverySecond();
+  ExpectRepaired();
+  EXPECT_TRUE(std::filesystem::is_empty(nodes_.dir(kVictim) + "/rows/damaged"));
 }
 
 TEST_F(DamageTest, NodeWithoutItsManifestSaysWhatToDo) {

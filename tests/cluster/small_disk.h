@@ -29,6 +29,10 @@ class SmallDisk {
     while (ballast.write(block.data(), static_cast<std::streamsize>(block.size())).flush()) {
     }
   }
+  void FillAllBut(size_t bytes) const {
+    Fill();
+    std::filesystem::resize_file(Ballast(), std::filesystem::file_size(Ballast()) - bytes);
+  }
   void Free() const { std::filesystem::remove(Ballast()); }
 
  private:

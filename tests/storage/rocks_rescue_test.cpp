@@ -115,6 +115,26 @@ TEST_F(RocksRescueTest, KeepsADamagedFileUntilItIsSuspected) {
   EXPECT_EQ(ReadOne(*store_, Table::kCounts, Key(1)), "(none)");
 }
 
+TEST_F(RocksRescueTest, ChecksTheNeighboursOfADamagedFileIfOtherNodesHaveTheRows) {
+  options_.rescue_sound_bytes = 1;
+  ASSERT_TRUE(Open().ok());
+  std::vector<std::filesystem::path> files;
+  for (const Table table :
+       {Table::kRows, Table::kCounts, Table::kIndex, Table::kHints, Table::kExpiry, Table::kSlots}) {
+    Put(table, 0, 99, "v");
+    files.push_back(NewFiles().at(0));
+  }
+  for (const size_t damaged : {0U, 1U, 2U, 3U, 5U}) FlipByte(files[damaged], 100);
+  const auto files_removed = [&](size_t named, Copies copies) {
+    EXPECT_TRUE(database_->Suspect("bad block in " + files[named].string(), copies).ok());
+    Close();
+    return Open().ok() ? database_->Properties().at("damaged_files_kept") : 0;
+  };
+  ASSERT_EQ(files_removed(0, Copies::kUnknown), 1U);
+  EXPECT_EQ(files_removed(1, Copies::kElsewhere), 4U);
+  EXPECT_TRUE(std::filesystem::exists(files[5])) << "a sound file ends the search";
+}
+
 TEST_F(RocksRescueTest, ASuspicionWithoutDamageChangesNothing) {
   ASSERT_TRUE(Open().ok());
   Put(Table::kRows, 0, 99, "v");

@@ -34,6 +34,8 @@ struct RocksOptions {
   int max_open_files = 1024;
   /// How often the database looks for deleted data whose space it can give back.
   uint32_t reclaim_interval_ms = 3000;
+  /// The search for more damaged files ends once this many bytes in a row were sound. See Copies.
+  uint64_t rescue_sound_bytes = uint64_t{1} << 30;
   /// Receives RocksDB's warnings and errors, one message per call. Called on any thread. Empty:
   /// they are dropped.
   std::function<void(std::string_view)> log;
@@ -44,6 +46,10 @@ struct RocksOptions {
   /// Used for all file access; not owned. Null: the operating system. Tests use this to make disks fail.
   rocksdb::Env* env = nullptr;
 };
+
+/// Whether other nodes have the rows of a damaged file. If so, the database also looks for damage in the
+/// file's neighbours, and keeps the removed files only if the disk has room.
+enum class Copies : uint8_t { kUnknown, kElsewhere };
 
 /// Settings of the scrubber, which reads all table files in the background and verifies their checksums.
 struct ScrubOptions {
@@ -110,7 +116,7 @@ class RocksDatabase {
   Status ForgetLostRanges();
   /// Makes the next Open() check the table files, beginning with those that `why` names. Durable
   /// when this returns.
-  Status Suspect(const std::string& why);
+  Status Suspect(const std::string& why, Copies copies = Copies::kUnknown);
   /// Changes the settings of the scrubber. It is off at first.
   void SetScrub(const ScrubOptions& options);
   /// Stops the scrubber for good. Call this before destroying anything that on_damage uses.

@@ -33,7 +33,7 @@ RealMachine::~RealMachine() {
 Status RealMachine::Open(NodeOrigin origin) {
   Status opened = OpenNode(origin);
   // Data that we need to start is damaged. The next attempt sets that file aside.
-  if (opened.code() == StatusCode::kCorruption) disk_.Suspect(opened.message());
+  if (opened.code() == StatusCode::kCorruption) disk_.Suspect(opened.message(), storage::Copies::kUnknown);
   return opened.ok() ? OpenPorts() : opened;
 }
 
@@ -114,7 +114,8 @@ void RealMachine::OnDamagedFile(const std::string& file, const std::string& why)
   if (node_->is_ending()) return;
   if (node_->shared().control->view()->ring->Homes(0).size() < 2)
     return log_.Warning("{} is damaged, and no other node has its rows: {}", file, why);
-  if (disk_.Suspect(why + " in " + file)) node_->StartNewIncarnation("a table file is damaged: " + why);
+  if (disk_.Suspect(why + " in " + file, storage::Copies::kElsewhere))
+    node_->StartNewIncarnation("a table file is damaged: " + why);
 }
 
 }  // namespace orrery::server

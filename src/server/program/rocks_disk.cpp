@@ -62,9 +62,9 @@ Status RocksDisk::NoteLosses() {
   return database_->ForgetLostRanges();
 }
 
-bool RocksDisk::Suspect(const std::string& why) {
+bool RocksDisk::Suspect(const std::string& why, storage::Copies copies) {
   if (database_ == nullptr) return false;
-  const Status noted = database_->Suspect(why);
+  const Status noted = database_->Suspect(why, copies);
   if (!noted.ok()) log_->Warning("{}", noted.message());
   return noted.ok();
 }

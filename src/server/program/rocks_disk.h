@@ -20,7 +20,7 @@ class RocksDisk final : public Disk {
   /// call on_damage, until StopBackgroundWork().
   Status Open(const Config& config, Log* log, OnDamage on_damage);
   /// Makes the next start check the table files. False if the database is not open, or the disk refuses.
-  bool Suspect(const std::string& why);
+  bool Suspect(const std::string& why, storage::Copies copies);
   /// Waits for a checkpoint, and stops the scrubber.
   void StopBackgroundWork();
 

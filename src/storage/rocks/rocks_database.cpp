@@ -90,8 +90,8 @@ Status RocksDatabase::ForgetLostRanges() {
   return engine_->rescue().ForgetLost();
 }
 
-Status RocksDatabase::Suspect(const std::string& why) {
-  return engine_->rescue().Suspect(why);
+Status RocksDatabase::Suspect(const std::string& why, Copies copies) {
+  return engine_->rescue().Suspect(why, copies);
 }
 
 void RocksDatabase::SetScrub(const ScrubOptions& options) {

@@ -14,6 +14,7 @@
 
 #include "orrery/base/codec.h"
 #include "orrery/base/folder_sync.h"
+#include "orrery/storage/disk_space.h"
 #include "storage/rocks/damage/read_only_database.h"
 #include "storage/rocks/damage/rocks_salvage.h"
 #include "storage/rocks/rocks_instance.h"
@@ -28,6 +29,8 @@ constexpr std::string_view kLost = "/orrery-lost";
 constexpr std::string_view kSalvage = "/orrery-salvage-";
 constexpr std::string_view kDamaged = "/damaged";
 constexpr uint8_t kFormat = 1;
+// Begins the file kSuspect, for Copies::kElsewhere.
+constexpr std::string_view kCopiesElsewhere = "other nodes have the rows\n";
 
 constexpr std::string_view kAdvice =
     "Restore the directory from a checkpoint, or remove it. The node then starts without data and with a new "
@@ -113,8 +116,9 @@ Status RocksRescue::WriteFile(const std::string& name, std::string_view bytes) c
   return written.ok() ? SyncFolder(options_.path) : FromRocks(written, "write " + path);
 }
 
-Status RocksRescue::Suspect(std::string_view why) const {
-  return WriteFile(std::string(kSuspect), why);
+Status RocksRescue::Suspect(std::string_view why, Copies copies) const {
+  const std::string_view head = copies == Copies::kElsewhere ? kCopiesElsewhere : "";
+  return WriteFile(std::string(kSuspect), std::string(head).append(why));
 }
 
 bool RocksRescue::IsSuspected() const {
@@ -133,14 +137,12 @@ Result<size_t> RocksRescue::Run(std::string_view why) {
 }
 
 Result<size_t> RocksRescue::RunLocked(std::string_view why) {
-  std::string suspicion(why);
-  if (std::string noted;
-      rocksdb::ReadFileToString(env(), options_.path + std::string(kSuspect), &noted).ok()) {
-    suspicion += noted;
-  }
+  std::string noted;
+  if (!rocksdb::ReadFileToString(env(), options_.path + std::string(kSuspect), &noted).ok()) noted.clear();
+  const Copies copies = noted.starts_with(kCopiesElsewhere) ? Copies::kElsewhere : Copies::kUnknown;
   const auto files = List();
   if (!files.ok()) return files.status();
-  const std::vector<TableFile> damaged = FindDamaged(*files, suspicion);
+  const std::vector<TableFile> damaged = FindDamaged(*files, std::string(why) + noted, copies);
   for (const TableFile& file : damaged) {
     if (file.range.table == Table::kNode) {
       return Status::Corruption("The file " + file.path + " is damaged. It has this node's identity. " +
@@ -151,6 +153,7 @@ Result<size_t> RocksRescue::RunLocked(std::string_view why) {
   for (const TableFile& file : damaged) {
     if (Status s = TakeOut(file); !s.ok()) return s;
   }
+  if (copies == Copies::kElsewhere) DeleteIfShortOfRoom(damaged);
   env()->DeleteFile(options_.path + std::string(kSuspect)).PermitUncheckedError();
   return damaged.size();
 }
@@ -164,26 +167,38 @@ Result<std::vector<TableFile>> RocksRescue::List() const {
                             std::string(kAdvice));
 }
 
-// First checks the files that `why` names, and those that are missing or have the wrong size. Reads the
-// others only if none of these is damaged.
-std::vector<TableFile> RocksRescue::FindDamaged(const std::vector<TableFile>& files,
-                                                std::string_view why) const {
+// First checks the files that `why` names, and those that are missing or have the wrong size. If none of
+// these is damaged, it reads all others. With copies elsewhere, it always reads some, because a failing disk
+// has often damaged more, and each would cost a restart.
+std::vector<TableFile> RocksRescue::FindDamaged(std::vector<TableFile> files, std::string_view why,
+                                                Copies copies) const {
   const std::set<uint64_t> named = NamedFiles(why);
-  const auto find = [&](bool all) {
-    std::vector<TableFile> damaged;
-    for (const TableFile& file : files) {
-      uint64_t bytes = 0;
-      const bool as_it_was = env()->GetFileSize(file.path, &bytes).ok() && bytes == file.bytes;
-      if (as_it_was && !all && !named.contains(file.number)) continue;
-      const Status status = CheckTableFile(options_, file);
-      if (status.ok() || status.code() != StatusCode::kCorruption) continue;
-      Log("a table file is damaged: " + status.message());
-      damaged.push_back(file);
-    }
-    return damaged;
+  const auto others = std::ranges::partition(files, [&](const TableFile& file) {
+    uint64_t bytes = 0;
+    return named.contains(file.number) || !env()->GetFileSize(file.path, &bytes).ok() || bytes != file.bytes;
+  });
+  std::vector<TableFile> damaged;
+  const auto is_sound = [&](const TableFile& file) {
+    const Status status = CheckTableFile(options_, file);
+    if (status.code() != StatusCode::kCorruption) return true;
+    Log("a table file is damaged: " + status.message());
+    damaged.push_back(file);
+    return false;
   };
-  std::vector<TableFile> damaged = find(false);
-  return damaged.empty() ? find(true) : damaged;
+  std::for_each(files.begin(), others.begin(), is_sound);
+  if (damaged.empty()) {
+    std::ranges::for_each(others, is_sound);
+  } else if (copies == Copies::kElsewhere) {
+    // Files of about the same age are likely to be neighbours on the disk.
+    std::ranges::sort(others, {}, [first = damaged.front().number](const TableFile& file) {
+      return std::max(file.number, first) - std::min(file.number, first);
+    });
+    uint64_t sound_bytes = 0;
+    for (auto file = others.begin(); file != others.end() && sound_bytes < options_.rescue_sound_bytes;
+         ++file)
+      sound_bytes = is_sound(*file) ? sound_bytes + file->bytes : 0;
+  }
+  return damaged;
 }
 
 // The whole ranges count as lost until Restore() is done, so a crash or a full disk leaves nothing unnoticed.
@@ -270,10 +285,9 @@ Status RocksRescue::Remember(const std::vector<LostRange>& lost) const {
 Status RocksRescue::TakeOut(const TableFile& file) {
   const std::string db = "--db=" + options_.path;
   const std::string number = std::to_string(file.number);
-  const std::string folder = options_.path + std::string(kDamaged);
-  env()->CreateDirIfMissing(folder).PermitUncheckedError();
+  env()->CreateDirIfMissing(options_.path + std::string(kDamaged)).PermitUncheckedError();
   // This fails if the file is missing.
-  env()->RenameFile(file.path, folder + "/" + number + ".sst").PermitUncheckedError();
+  env()->RenameFile(file.path, KeptPath(file)).PermitUncheckedError();
   const std::array<const char*, 4> words = {"ldb", db.c_str(), "unsafe_remove_sst_file", number.c_str()};
   rocksdb::Options tool_options;
   tool_options.env = env();
@@ -283,6 +297,21 @@ Status RocksRescue::TakeOut(const TableFile& file) {
   Log("took the damaged table file " + file.path +
       " out of the database; what could not be read must come from other nodes");
   return Status::Ok();
+}
+
+std::string RocksRescue::KeptPath(const TableFile& file) const {
+  return options_.path + std::string(kDamaged) + "/" + std::to_string(file.number) + ".sst";
+}
+
+// The repair may have to fetch as much as these files hold.
+void RocksRescue::DeleteIfShortOfRoom(const std::vector<TableFile>& taken_out) const {
+  const std::optional<DiskSpace> disk = MeasureDisk(options_.path);
+  if (!disk || taken_out.empty()) return;
+  uint64_t needed = WorkingRoom(disk->total, options_.write_buffer_bytes);
+  for (const TableFile& file : taken_out) needed += file.bytes;
+  if (disk->free >= needed) return;
+  Log("the damaged files are not kept, because the repair needs their room");
+  for (const TableFile& file : taken_out) env()->DeleteFile(KeptPath(file)).PermitUncheckedError();
 }
 
 Result<std::vector<LostRange>> RocksRescue::Lost() const {

@@ -44,7 +44,7 @@ class RocksRescue {
 
   /// Makes the next opening of the database check its table files. `why` may name damaged ones. May be called
   /// on any thread, whether the database is open or not.
-  Status Suspect(std::string_view why) const;
+  Status Suspect(std::string_view why, Copies copies = Copies::kUnknown) const;
   bool IsSuspected() const;
   /// Removes the damaged files and returns their number. `why` may name files that are probably damaged, so
   /// that not all have to be read. Fails with kCorruption if the damage cannot be repaired; the message says
@@ -62,9 +62,11 @@ class RocksRescue {
 
  private:
   Result<std::vector<TableFile>> List() const;
-  std::vector<TableFile> FindDamaged(const std::vector<TableFile>& files, std::string_view why) const;
+  std::vector<TableFile> FindDamaged(std::vector<TableFile> files, std::string_view why, Copies copies) const;
   Result<size_t> RunLocked(std::string_view why);
   Status TakeOut(const TableFile& file);
+  std::string KeptPath(const TableFile& file) const;
+  void DeleteIfShortOfRoom(const std::vector<TableFile>& taken_out) const;
   Status Salvage(const std::vector<TableFile>& files);
   std::string SalvagePrefix(Table table) const;
   void Ingest(RocksInstance* instance, Table table, const std::string& path);
