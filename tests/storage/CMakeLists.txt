@@ -25,6 +25,7 @@ orrery_test(storage_test
     rocks_salvage_test.cpp
     rocks_wipe_test.cpp
     rocks_database_test.cpp
+    compaction_pauser_test.cpp
     row_key_test.cpp
     row_store_contract_test.cpp
     row_store_model_test.cpp

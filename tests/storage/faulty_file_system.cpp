@@ -126,6 +126,12 @@ class FaultyFileSystem final : public rocksdb::FileSystemWrapper {
     if (IOStatus error = disk_->error(); !error.ok()) return error;
     return FileSystemWrapper::DeleteFile(path, options, debug);
   }
+  IOStatus GetFreeSpace(const std::string& path, const IOOptions& options, uint64_t* bytes,
+                        IODebugContext* debug) override {
+    IOStatus measured = FileSystemWrapper::GetFreeSpace(path, options, bytes, debug);
+    if (disk_->claims_to_be_full) *bytes = 0;
+    return measured;
+  }
 
  private:
   FaultyDisk* const disk_;

@@ -24,6 +24,8 @@ class FaultyDisk {
   void ForgetUnsynced();
   /// Gets the size of each write-back, and may block like a disk whose queue is full. Set it before any use.
   std::function<void(uint64_t bytes)> on_write_back = [](uint64_t /*bytes*/) {};
+  /// It reports no free space, but takes all writes. Set it before any use.
+  bool claims_to_be_full = false;
 
   rocksdb::IOStatus error() const;
   bool IsReadable(const std::string& path) const;

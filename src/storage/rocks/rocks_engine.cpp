@@ -46,12 +46,15 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(const RocksOptions& optio
 }
 
 void RocksEngine::StartCompactors() {
+  const std::chrono::milliseconds interval(options_.reclaim_interval_ms);
+  pauser_ = std::make_unique<CompactionPauser>(instance_.get(), options_.log, interval / 4);
   cleaner_ = std::make_unique<RangeDeletionCleaner>(RangeDeletionCleaner::Hooks{
       instance_.get(), [this](const TableFile& file) { return CheckFile(file); }, options_.log});
   reclaimer_ = std::make_unique<SpaceReclaimer>(
-      SpaceReclaimer::Hooks{instance_.get(), [this](const TableFile& file) { return CheckFile(file); },
+      SpaceReclaimer::Hooks{instance_.get(), pauser_.get(),
+                            [this](const TableFile& file) { return CheckFile(file); },
                             [this] { return is_short_of_room_.load(); }, options_.log},
-      std::chrono::milliseconds(options_.reclaim_interval_ms));
+      interval);
 }
 
 Result<std::shared_ptr<RocksInstance>> RocksEngine::OpenInstance() const {

@@ -82,6 +82,7 @@ class RocksEngine {
   std::unique_ptr<WorkThread> syncer_;
   std::unique_ptr<RocksScrubber> scrubber_;
   std::unique_ptr<DiskReaders> readers_;
+  std::unique_ptr<CompactionPauser> pauser_;  // outlives the next two, which may wait for it
   std::unique_ptr<RangeDeletionCleaner> cleaner_;
   std::unique_ptr<SpaceReclaimer> reclaimer_;
 };

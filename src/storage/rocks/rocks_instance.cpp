@@ -195,13 +195,14 @@ uint64_t RocksInstance::BytesToFlush() {
   return bytes;
 }
 
-// Options take effect even if their file cannot be written.
+// Options take effect even if their file cannot be written. Lower limits of the tables may stall the writes,
+// so they come last: in RocksDB 9, SetDBOptions would wait for that stall, and keep the CompactionPauser out.
 void RocksInstance::Resize(const StepSizes& sizes) {
-  for (size_t i = 0; i < kTableCount; ++i)
-    db_->SetOptions(families_[i], SizeOptions(sizes, static_cast<Table>(i))).PermitUncheckedError();
   db_->SetDBOptions({{"max_total_wal_size", std::to_string(sizes.log_bytes)},
                      {"delayed_write_rate", std::to_string(sizes.slowed_rate)}})
       .PermitUncheckedError();
+  for (size_t i = 0; i < kTableCount; ++i)
+    db_->SetOptions(families_[i], SizeOptions(sizes, static_cast<Table>(i))).PermitUncheckedError();
 }
 
 bool RocksInstance::TryResumeFlushes() {

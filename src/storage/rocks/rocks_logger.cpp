@@ -11,7 +11,7 @@
 namespace orrery::storage {
 namespace {
 
-// SpaceReclaimer reports this once, in its own words.
+// CompactionPauser reports this once, in its own words.
 bool IsOfStoppedCompaction(std::string_view text) {
   return text.find(CompactionGuard::kNoRoom) != std::string_view::npos;
 }

@@ -17,17 +17,6 @@ int DeepestFreeLevel(const rocksdb::ColumnFamilyMetaData& family) {
   return static_cast<int>(level);
 }
 
-// RocksDB has no call for this, but does it when deletions are enabled again. The calls nest, so a checkpoint
-// that is being made keeps its files.
-void DeleteObsoleteFiles(rocksdb::DB* db) {
-  if (!db->DisableFileDeletions().ok()) return;
-#if ROCKSDB_MAJOR < 9
-  db->EnableFileDeletions(/*force=*/false).PermitUncheckedError();
-#else
-  db->EnableFileDeletions().PermitUncheckedError();
-#endif
-}
-
 }  // namespace
 
 bool ManualCompactor::AreSound(const std::function<bool(const TableFile&)>& is_input) const {
@@ -52,7 +41,7 @@ bool ManualCompactor::Compact(const LostRange& range) {
       instance_.db().CompactRange(options, instance_.family(range.table), &first, &last).ok();
   // An automatic compaction may have ended while CompactRange kept its inputs alive. These would stay until
   // RocksDB's next job, which may never come.
-  DeleteObsoleteFiles(&instance_.db());
+  RouseDatabase(&instance_.db());
   return is_done;
 }
 
@@ -79,6 +68,17 @@ bool ManualCompactor::SpreadLevelZero(Table table) {
     if (!AreSound(is_input) || !instance_.db().CompactFiles(options, handle, {moved->name}, level).ok())
       return false;
   }
+}
+
+// RocksDB has no call for this, but does both when deletions are enabled again. The calls nest, so a
+// checkpoint that is being made keeps its files.
+void RouseDatabase(rocksdb::DB* db) {
+  if (!db->DisableFileDeletions().ok()) return;
+#if ROCKSDB_MAJOR < 9
+  db->EnableFileDeletions(/*force=*/false).PermitUncheckedError();
+#else
+  db->EnableFileDeletions().PermitUncheckedError();
+#endif
 }
 
 uint64_t StoredBytes(RocksInstance* instance, Table table, std::string_view first, std::string_view end) {

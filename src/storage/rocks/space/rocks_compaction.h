@@ -39,6 +39,10 @@ class ManualCompactor {
   std::atomic<bool>& stopping_;
 };
 
+/// Does what RocksDB otherwise does only at the end of a job: deletes obsolete files, and makes stalled
+/// writes check whether they may go on. While a checkpoint is being made, that happens only at its end.
+void RouseDatabase(rocksdb::DB* db);
+
 /// About how many bytes the table files have for the keys from `first` (included) to `end` (excluded).
 uint64_t StoredBytes(RocksInstance* instance, Table table, std::string_view first, std::string_view end);
 

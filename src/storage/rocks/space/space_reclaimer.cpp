@@ -13,7 +13,6 @@
 namespace orrery::storage {
 namespace {
 
-constexpr std::chrono::seconds kWaitWithoutRoom{60};
 // A database that takes fewer entries per second is quiet.
 constexpr uint64_t kQuietEntriesPerSecond = 2000;
 // Zones that are this close share table files, so one compaction costs less than two.
@@ -84,12 +83,6 @@ void CountEarlierPieces(RocksInstance* instance) {
     const uint64_t stored = StoredIn(instance, Table::kSlots, {zone, zone + 1});
     if (stored > kStatesBytesMax) instance->dead_bytes().Add(Table::kSlots, zone, stored);
   }
-}
-
-void SetAutoCompactions(RocksInstance* instance, Table table, bool on) {
-  instance->db()
-      .SetOptions(instance->family(table), {{"disable_auto_compactions", on ? "false" : "true"}})
-      .PermitUncheckedError();  // it takes effect even if the file with the options cannot be written
 }
 
 }  // namespace
@@ -168,7 +161,8 @@ bool SpaceReclaimer::CompactAll(RocksInstance* instance) {
 }
 
 void SpaceReclaimer::Look(RocksInstance* instance) {
-  PauseStoppedCompactions(instance);
+  for (const Table table : hooks_.pauser->TakeNewlyPaused())
+    ManualCompactor(instance, &hooks_.check, &stopping_).SpreadLevelZero(table);
   const uint64_t sequence = instance->db().GetLatestSequenceNumber();
   const uint64_t entries = sequence - std::exchange(last_sequence_, sequence);
   if (instance->flushes_wait()) {
@@ -189,26 +183,6 @@ void SpaceReclaimer::Look(RocksInstance* instance) {
 void SpaceReclaimer::FitDataLimit(RocksInstance* instance) {
   const uint64_t limit = data_limit_;
   if (std::exchange(fitted_data_limit_, limit) != limit) instance->Resize(instance->sizes().ForDataOf(limit));
-}
-
-// RocksDB would repeat a stopped compaction every second, and would stall all writes, deletions included,
-// when the files pile up. It does neither while its compactions are off.
-void SpaceReclaimer::PauseStoppedCompactions(RocksInstance* instance) {
-  const std::set<std::string> stopped = instance->compaction_guard().TakeStopped();
-  for (size_t i = 0; i < kTableCount; ++i) {
-    const auto table = static_cast<Table>(i);
-    const std::string name(FamilyName(table));
-    const auto paused = paused_until_.find(table);
-    if (paused == paused_until_.end() && stopped.contains(name)) {
-      Log("the disk has no room to compact the table " + name + " now");
-      SetAutoCompactions(instance, table, false);
-      paused_until_[table] = Clock::now() + kWaitWithoutRoom;
-      ManualCompactor(instance, &hooks_.check, &stopping_).SpreadLevelZero(table);
-    } else if (paused != paused_until_.end() && Clock::now() >= paused->second) {
-      SetAutoCompactions(instance, table, true);
-      paused_until_.erase(paused);
-    }
-  }
 }
 
 // A busy database compacts by itself, and its clients need the disk.

@@ -14,6 +14,7 @@
 
 #include "orrery/storage/compaction_requests.h"
 #include "storage/rocks/rocks_instance.h"
+#include "storage/rocks/space/compaction_pauser.h"
 #include "storage/rocks/space/dead_bytes.h"
 #include "storage/rocks/space/rocks_compaction.h"
 
@@ -21,12 +22,13 @@ namespace orrery::storage {
 
 /// Gives the space of deleted entries back to the disk. RocksDB compacts only when new writes push, so an
 /// idle database would keep that space for good. The reclaimer compacts the zones (DeadBytes) in which enough
-/// was deleted, and does nothing where nothing was. It also deals with compactions and flushes that have no
+/// was deleted, and does nothing where nothing was. It also resumes flushes that had no
 /// room. It has its own thread.
 class SpaceReclaimer {
  public:
   struct Hooks {
-    RocksInstance* instance;  ///< outlives this object
+    RocksInstance* instance;   ///< outlives this object
+    CompactionPauser* pauser;  ///< so does this
     ManualCompactor::Check check;
     std::function<bool()> is_short_of_room;
     std::function<void(std::string_view)> log;  ///< may be empty
@@ -63,7 +65,6 @@ class SpaceReclaimer {
   bool CompactAll(RocksInstance* instance);
   void Look(RocksInstance* instance);
   void FitDataLimit(RocksInstance* instance);
-  void PauseStoppedCompactions(RocksInstance* instance);
   /// entries: how many the database has taken since the last look.
   Threshold ChooseThreshold(Table table, uint64_t entries) const;
   void Reclaim(RocksInstance* instance, Table table, Threshold threshold);
@@ -75,7 +76,6 @@ class SpaceReclaimer {
   bool has_counted_files_ = false;
   uint64_t last_sequence_ = 0;
   uint64_t fitted_data_limit_ = 0;
-  std::map<Table, Clock::time_point> paused_until_;
   std::map<Table, Retry> retries_;
 
   std::atomic<bool> stopping_ = false;
