@@ -96,6 +96,18 @@ TEST(SlowDisksTest, WritesWaitOnlyForHalfOfTheMembersThatStillReport) {
   EXPECT_FALSE(cluster.health.AreDisksOverloaded());
 }
 
+TEST(NodeHealthTest, OthersHaveAllRowsOnlyIfAllAreThereAndFilled) {
+  EXPECT_FALSE(RestingCluster("a").health.HaveOthersAllRows());
+  EXPECT_FALSE(RestingCluster("abc", 1).health.HaveOthersAllRows());
+  RestingCluster cluster("abc");
+  EXPECT_TRUE(cluster.health.HaveOthersAllRows());
+  cluster.work(2).moves = 1;
+  EXPECT_FALSE(cluster.health.HaveOthersAllRows());
+  cluster.work(2).moves = 0;
+  cluster.Lose(3);
+  EXPECT_FALSE(cluster.health.HaveOthersAllRows());
+}
+
 TEST(StopSafetyTest, WaitsForAMemberThatIsDown) {
   RestingCluster three("abc"), five("abcde");
   three.Lose(3);

@@ -27,6 +27,15 @@ bool NodeHealth::AreDisksOverloaded() const {
   return behind > 0 && 2 * behind >= members;
 }
 
+bool NodeHealth::HaveOthersAllRows() const {
+  return view->Homes() > 1 && std::ranges::all_of(view->members, [this](const membership::Member& member) {
+           if (member.id == view->self || member.state == membership::MemberState::kRemoved) return true;
+           const MemberWork* work = WorkOf(member.id, taken_us);
+           return view->IsAlive(member.id) && work != nullptr && work->moves == 0 &&
+                  work->view_hash == own.view_hash;
+         });
+}
+
 bool IsServing(const replication::ClusterView& view) {
   if (view.ring->members().empty() || view.awaits_meeting) return false;
   const size_t alive = static_cast<size_t>(std::count_if(

@@ -57,6 +57,8 @@ struct NodeHealth {
   /// Whether at least half of the live members get more writes than their disks can take. Fewer do not slow
   /// down the cluster: if one of them stalls, the others take over.
   bool AreDisksOverloaded() const;
+  /// Whether each slot has another home, and all other members are there and wait for no slot.
+  bool HaveOthersAllRows() const;
 };
 using NodeHealthPtr = std::shared_ptr<const NodeHealth>;
 

@@ -11,6 +11,12 @@
 #include "server/program/exposure.h"
 
 namespace orrery::server {
+namespace {
+
+constexpr uint64_t kWaitForReportsUs = 250'000;
+constexpr int kWaitsForReports = 20;
+
+}  // namespace
 
 RealMachine::RealMachine(ConfigStore* config, Log* log)
     : config_(*config), log_(*log), threads_(LoopCount(*config->Get())) {}
@@ -114,8 +120,19 @@ void RealMachine::OnDamagedFile(const std::string& file, const std::string& why)
   if (node_->is_ending()) return;
   if (node_->shared().control->view()->ring->Homes(0).size() < 2)
     return log_.Warning("{} is damaged, and no other node has its rows: {}", file, why);
-  if (disk_.Suspect(why + " in " + file, storage::Copies::kElsewhere))
-    node_->StartNewIncarnation("a table file is damaged: " + why);
+  RestartWithout(why + " in " + file, kWaitsForReports);
+}
+
+// The warm-up may find the damage before the other members have reported.
+void RealMachine::RestartWithout(const std::string& damage, int waits_left) {
+  if (node_->is_ending()) return;
+  const NodeHealthPtr health = node_->shared().health->Latest();
+  const bool has_copies = health != nullptr && health->HaveOthersAllRows();
+  if (!has_copies && waits_left > 0) {
+    loop(0).After(kWaitForReportsUs, [=, this] { RestartWithout(damage, waits_left - 1); });
+  } else if (disk_.Suspect(damage, has_copies ? storage::Copies::kElsewhere : storage::Copies::kUnknown)) {
+    node_->StartNewIncarnation("a table file is damaged: " + damage);
+  }
 }
 
 }  // namespace orrery::server

@@ -64,6 +64,7 @@ class RealMachine final : private Machine {
   Status OpenNode(NodeOrigin origin);
   Status OpenPorts();
   void OnDamagedFile(const std::string& file, const std::string& why);
+  void RestartWithout(const std::string& damage, int waits_left);
 
   ConfigStore& config_;
   Log& log_;
