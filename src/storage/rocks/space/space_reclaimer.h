@@ -22,8 +22,8 @@ namespace orrery::storage {
 
 /// Gives the space of deleted entries back to the disk. RocksDB compacts only when new writes push, so an
 /// idle database would keep that space for good. The reclaimer compacts the zones (DeadBytes) in which enough
-/// was deleted, and does nothing where nothing was. It also resumes flushes that had no
-/// room. It has its own thread.
+/// was deleted, and does nothing where nothing was. It also resumes flushes that had no room. It has its
+/// own thread.
 class SpaceReclaimer {
  public:
   struct Hooks {
