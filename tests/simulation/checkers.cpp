@@ -154,7 +154,7 @@ void Checkers::CheckPlacements(size_t node, SlotId slot, const SlotClock& clock)
     const GivenPlacement key{slot, index, placement.version, placement.owner};
     if (placement.source == self && !placement.in_service) {
       given_placements_.try_emplace(
-          key, Promise{self, cluster_.node(node).power_failures(), history_.Applied(slot, clock)});
+          key, Promise{self, cluster_.node(node).setbacks(), history_.Applied(slot, clock)});
     }
     if (placement.owner != self || !placement.in_service) continue;
     const auto given = given_placements_.find(key);
@@ -163,18 +163,20 @@ void Checkers::CheckPlacements(size_t node, SlotId slot, const SlotClock& clock)
     if (history_.Applied(slot, clock).Descends(*promised)) continue;
     // the events that only the source had are lost
     if (lost_disks_.contains(given->second.source)) continue;
+    SlotClock had;
+    had.JoinCounters(*promised);
     Fail("transferred", At(node, slot) + " is in service at " + DescribeClock(clock) +
-                            " without everything that the transfer source had");
+                            ", but the transfer source had " + DescribeClock(had));
   }
 }
 
-// Like any home, a source loses its unsynced events in a power failure.
+// Like any home, a source loses events in a power failure, or when it gets an older disk.
 void Checkers::LowerPromises(size_t node, SlotId slot, const causality::VersionVector& kept) {
   for (auto& [placement, promise] : given_placements_) {
     if (std::get<0>(placement) != slot || promise.source != cluster_.node(node).id() || !promise.clock)
       continue;
-    const uint64_t failures = cluster_.node(node).power_failures();
-    if (std::exchange(promise.power_failures, failures) != failures) promise.clock->Meet(kept);
+    const uint64_t setbacks = cluster_.node(node).setbacks();
+    if (std::exchange(promise.setbacks, setbacks) != setbacks) promise.clock->Meet(kept);
   }
 }
 

@@ -151,7 +151,7 @@ class Checkers final : public ClusterWatcher {
   using GivenPlacement = std::tuple<SlotId, uint8_t, uint64_t, NodeId>;
   struct Promise {
     NodeId source;
-    uint64_t power_failures = 0;  ///< of the source, so far
+    uint64_t setbacks = 0;  ///< of the source, so far
     std::optional<causality::VersionVector> clock;
   };
   std::map<GivenPlacement, Promise> given_placements_;

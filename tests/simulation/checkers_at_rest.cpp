@@ -109,7 +109,7 @@ std::string Checkers::NotPlaced(SlotId slot) {
       if (!context.InService(slot, home)) return At(node, slot) + " waits for " + DescribeNode(home);
     }
     // A fallback keeps the events that it made in place of a home until the placements change.
-    if (!context.placements.HasRecords(slot) || context.IsHome(slot)) continue;
+    if (context.IsHome(slot)) continue;
     const SlotReplica* replica = cluster_.node(node).ShardOf(slot).slots().Find(slot);
     if (replica == nullptr) continue;
     const auto& entries = replica->clock().counters().entries();

@@ -245,7 +245,7 @@ void Cluster::CrashNode(size_t index, size_t unsynced_to_keep, uint64_t noticed_
 void Cluster::RestoreImage(size_t index, const storage::MemoryDatabase::Image& image) {
   if (nodes_[index]->up()) return;
   Note("image", index, 0, [&] { return NodeName(index) + " comes back with an older disk"; });
-  nodes_[index]->disk().RestoreImage(image);
+  nodes_[index]->RestoreImage(image);
 }
 
 void Cluster::PauseNode(size_t index) {

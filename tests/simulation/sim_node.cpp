@@ -88,7 +88,7 @@ void SimNode::Crash(size_t unsynced_to_keep) {
   deaf_until_us_.clear();
   paused_ = false;
   ++run_;
-  if (unsynced_to_keep < disk_.unsynced_commits()) ++power_failures_;
+  if (unsynced_to_keep < disk_.unsynced_commits()) ++setbacks_;
   disk_.Crash(std::min(unsynced_to_keep, disk_.unsynced_commits()));
 }
 

@@ -89,8 +89,12 @@ class SimNode {
   uint64_t incarnation() const { return incarnation_; }
   causality::Actor actor() const { return {id_, incarnation_}; }
   uint64_t run() const { return run_; }
-  /// The number of crashes that have cost commits.
-  uint64_t power_failures() const { return power_failures_; }
+  /// How often the disk has lost commits, in a crash or through an older image.
+  uint64_t setbacks() const { return setbacks_; }
+  void RestoreImage(const storage::MemoryDatabase::Image& image) {
+    ++setbacks_;
+    disk_.RestoreImage(image);
+  }
   storage::MemoryDatabase& disk() { return disk_; }
   /// Makes walks find all rows again, on the disk and in memory.
   void StopSkipping();
@@ -101,6 +105,8 @@ class SimNode {
   bool has_seeds() const { return has_seeds_; }
   /// An operator changes the node's share of the data. The configuration keeps the new weight.
   void SetWeight(uint32_t weight);
+  /// The same, but only for its next start.
+  void ConfigureWeight(uint32_t weight) { weight_ = weight; }
   uint32_t weight() const {
     return weight_.value_or(options_.weights.empty() ? 1
                                                      : options_.weights[index_ % options_.weights.size()]);
@@ -171,7 +177,7 @@ class SimNode {
   std::map<NodeId, uint64_t> deaf_until_us_;
   std::deque<Input> postponed_;
   uint64_t run_ = 0;
-  uint64_t power_failures_ = 0;
+  uint64_t setbacks_ = 0;
   uint64_t incarnation_ = 0;
   uint64_t syncs_planned_ = 0;
   std::optional<uint32_t> weight_;

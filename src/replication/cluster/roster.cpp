@@ -83,10 +83,11 @@ void Roster::WriteOwnEntry() {
   DescribeProcess(&entry);
   entry.has_data = context_.hooks.has_data();
   if (entry.has_data && members().Founders() == nullptr) {
-    MembershipMap with_own = members();
+    // Our weight or zone may have changed since the data came. The others have placed it by the old ones.
+    MembershipMap at_first_write = members();
     ++entry.version;
-    with_own.Merge(entry);
-    entry.founders = RingMembersOf(with_own);
+    if (!Knows(self()) || ORRERY_MUTATION("founded-with-a-later-share")) at_first_write.Merge(entry);
+    entry.founders = RingMembersOf(at_first_write);
   }
   if (!Knows(self()) || entry != own()) UpdateOwnEntry(std::move(entry));
 }

@@ -362,7 +362,7 @@ uint64_t Shard::Holdings() const {
 
 void Shard::PlanPlacements(SlotId slot) {
   transfer_target_.Plan(slot);
-  transfer_source_.Plan(slot, transfer_target_.WasCopied(slot));
+  transfer_source_.Plan(slot);
 }
 
 void Shard::PlanAllPlacements() {

@@ -217,17 +217,24 @@ void TransferSource::PlanGiving(SlotId slot) {
   }
 }
 
-void TransferSource::Plan(SlotId slot, bool was_copied) {
-  PlanGiving(slot);
+bool TransferSource::HasLeftovers(SlotId slot) const {
   const SlotReplica* replica = context_.slots->Find(slot);
-  // Without records, the slot has only events that we made as a fallback. The hints have those, too.
-  const bool has_rows = (was_copied || context_.placements.HasRecords(slot)) && replica != nullptr &&
-                        (!replica->clock().empty() || replica->is_aside());
-  if (!has_rows || context_.IsHome(slot) || context_.taking.Contains(slot)) {
-    leftovers_.erase(slot);
+  if (replica == nullptr || context_.IsHome(slot) || context_.taking.Contains(slot)) return false;
+  if (replica->is_aside()) return true;
+  if (context_.placements.HasRecords(slot)) return !replica->clock().empty();
+  // A fallback keeps the events that it has made. Those of others are from a transfer that was called off, or
+  // from a list of founders that has lost.
+  const auto is_of_others = [this](const auto& entry) { return entry.actor.node != context_.self.node; };
+  return std::ranges::any_of(replica->clock().counters().entries(), is_of_others) &&
+         !ORRERY_MUTATION("copies-without-records-stay");
+}
+
+void TransferSource::Plan(SlotId slot) {
+  PlanGiving(slot);
+  if (HasLeftovers(slot)) {
+    leftovers_[slot].clear();  // the new owners must confirm again
   } else {
-    // The new owners must confirm again.
-    leftovers_[slot].clear();
+    leftovers_.erase(slot);
   }
 }
 

@@ -24,9 +24,8 @@ class TransferSource {
   TransferSource(ShardContext* context, CatchUp* catch_up, Coordinator* coordinator, OwnershipSync* ownership)
       : context_(*context), catch_up_(*catch_up), coordinator_(*coordinator), ownership_(*ownership) {}
 
-  /// Call this when the ring or the slot's owners change. was_copied: the rows may be left over from a
-  /// canceled transfer.
-  void Plan(SlotId slot, bool was_copied);
+  /// Call this when the ring or the slot's owners change.
+  void Plan(SlotId slot);
 
   /// The next Tick answers, if the pace allows, so that many placements share one sync.
   void OnAsk(NodeId from, const TransferAskMessage& ask);
@@ -74,6 +73,7 @@ class TransferSource {
   };
 
   void PlanGiving(SlotId slot);
+  bool HasLeftovers(SlotId slot) const;
   void AnswerAsks();
   bool Answer(Ask* ask);
   bool MayBegin(NodeId from, const TransferAskMessage& ask);

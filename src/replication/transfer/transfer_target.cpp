@@ -72,10 +72,7 @@ void TransferTarget::Begin(SlotId slot, const PlannedTransfer& handover, bool is
   Transfer& transfer = transfers_[slot] = Transfer{};
   transfer.handover = handover;
   transfer.is_ours = is_ours;
-  if (!is_ours) {
-    context_.taking.Insert(slot);
-    copied_.Insert(slot);
-  }
+  if (!is_ours) context_.taking.Insert(slot);
   Push(slot, &transfer, context_.clock->MonotonicUs());
 }
 

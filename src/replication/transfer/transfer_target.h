@@ -57,9 +57,6 @@ class TransferTarget {
     if (!todo_.empty() && may_begin_) BeginMore();
   }
 
-  /// Whether this incarnation has copied the slot for a placement that it did not own.
-  bool WasCopied(SlotId slot) const { return copied_.Contains(slot); }
-
   /// The numbers of transfers that are waiting and running.
   size_t waiting() const { return todo_.size(); }
   size_t under_way() const { return transfers_.size(); }
@@ -96,7 +93,6 @@ class TransferTarget {
   std::set<SlotId> todo_;
   ReachCheck reach_;
   bool may_begin_ = true;  ///< false until a change may let another transfer start
-  SlotSet copied_;
   SlotSet checks_;  ///< transfers that may be complete
   uint64_t next_probe_ = kProbeBit;
 };

@@ -37,6 +37,23 @@ TEST(MembershipScenario, AllFoundersServeAtOnce) {
   }
 }
 
+// Regression: a node crashed between the first write and the news of the founders. It came back with a lower
+// weight, and listed the founders with that. Its list won, so slots changed their homes without a transfer.
+TEST(MembershipScenario, WeightThatChangesAfterTheFirstWriteDoesNotChangeTheFounders) {
+  Scenario s;
+  const size_t victim = s.home(0), witness = s.home(1);
+  const uint64_t ring = s.cluster().ring().Fingerprint();
+  EXPECT_EQ(s.Do(victim, 'a', "SET", {"7"}), "+OK\r\n");
+  ASSERT_FALSE(s.cluster().KnowsFounders(victim));
+  s.cluster().CrashNode(victim, SIZE_MAX, 20'000);
+  s.RunFor(1'000'000);
+  s.cluster().node(victim).ConfigureWeight(0);
+  s.cluster().StartNode(victim);
+  s.Settle();
+  EXPECT_EQ(s.cluster().node(witness).view().founders->Fingerprint(), ring);
+  EXPECT_EQ(s.Do(victim, 'a', "GET"), "$1\r\n7\r\n");
+}
+
 uint64_t Forgotten() {
   return Times("member that has forgotten the cluster");
 }

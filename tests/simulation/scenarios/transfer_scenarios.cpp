@@ -35,6 +35,29 @@ TEST(TransferScenario, ClusterGrowsFromOneNodeToFourWithoutLoss) {
   for (size_t node : s.cluster().members()) EXPECT_EQ(s.Do(node, 'b', "GET"), "$1\r\n4\r\n");
 }
 
+// Regression: only the incarnation that had made the copy knew that it must drop it.
+TEST(TransferScenario, CopyOfATransferThatEndsWithARestartIsDropped) {
+  Scenario s;
+  const size_t target = s.away(0);
+  EXPECT_EQ(s.Do(s.home(0), 'a', "SET", {"7"}), "+OK\r\n");
+  s.RunFor(3'000'000);
+  const auto shard = [&]() -> const auto& { return s.cluster().node(target).ShardOf(s.slot()); };
+  const auto rows = [&] {
+    const auto* replica = shard().slots().Find(s.slot());
+    return replica == nullptr ? 0 : replica->row_count();
+  };
+  s.cluster().node(target).SetWeight(50);
+  for (int i = 0; i < 100'000 && rows() == 0; ++i) s.RunFor(100);
+  ASSERT_EQ(rows(), 1U);
+  s.cluster().CrashNode(target, SIZE_MAX, 1);
+  s.RunFor(1'000'000);
+  s.cluster().node(target).ConfigureWeight(1);
+  s.cluster().StartNode(target);
+  s.Settle();
+  EXPECT_FALSE(shard().context().placements.HasRecords(s.slot()));
+  EXPECT_EQ(rows(), 0U);
+}
+
 // A single node's write needs one copy. When the slot gets a second placement, replies that depend on that
 // write need both copies. Here the link to the second node is slow.
 TEST(TransferScenario, OldEventsNeedTwoCopiesWhenTheSlotGetsASecondPlacement) {
