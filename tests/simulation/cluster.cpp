@@ -207,7 +207,10 @@ void Cluster::StartStranger(size_t seed) {
     if (!nodes_[i]->up()) continue;
     const auto& known = nodes_[i]->view().members;
     if (std::none_of(known.begin(), known.end(), knows_of_data)) return;
+    aware_of_data_.insert(i);
   }
+  // A member that went down before it heard of the data would rightly accept the stranger on its return.
+  if (!std::ranges::all_of(members_, [this](size_t i) { return aware_of_data_.contains(i); })) return;
   nodes_.back()->seeds() = {seed};
   StartNode(nodes_.size() - 1);
 }

@@ -199,6 +199,7 @@ class Cluster final : private NetworkUser, private NodeHost {
   std::set<size_t> gone_;         ///< lost for good, but not removed yet
   std::set<size_t> unwanted_;     ///< removed, but running again
   std::set<size_t> off_;          ///< switched off for good
+  std::set<size_t> aware_of_data_;  ///< as far as StartStranger has seen
   std::set<size_t> wanted_back_;  ///< were still shutting down when everything healed
   size_t used_ = 0;               ///< machines that are or were members; the next one is spare
   ClusterWatcher* watcher_ = nullptr;
