@@ -64,7 +64,8 @@ void Transaction::ReadPeeked(std::string_view row_key) {
 }
 
 Transaction::Touched& Transaction::TouchPeeked(TouchedRows::const_iterator next) {
-  last_loaded_ = &*touched_.insert(next, std::move(peeked_));
+  newest_ = touched_.insert(next, std::move(peeked_));
+  last_loaded_ = &**newest_;
   peeked_ = {};
   return last_loaded_->second;
 }
@@ -78,7 +79,18 @@ void Transaction::Recycle(TouchedRows::node_type entry) {
 
 void Transaction::Forget(TouchedRows::const_iterator row) {
   last_loaded_ = nullptr;
+  newest_.reset();
   Recycle(touched_.extract(row));
+}
+
+// A command with many rows touches them in order, so the place is mostly right after the newest one.
+Transaction::TouchedRows::iterator Transaction::LowerBound(std::string_view row_key) {
+  constexpr size_t kQuickToSearch = 16;
+  if (touched_.size() > kQuickToSearch && newest_ && (*newest_)->first < row_key) {
+    const auto next = *newest_ == std::prev(touched_.end()) ? touched_.end() : std::next(*newest_);
+    if (next == touched_.end() || row_key <= next->first) return next;
+  }
+  return touched_.lower_bound(row_key);
 }
 
 void Transaction::ForgetPeeked() {
@@ -177,7 +189,8 @@ const Row& Transaction::Get(std::string_view row_key) {
 
 const Row& Transaction::Peek(std::string_view row_key, bool may_be_stored) {
   MayTakeBreak();
-  if (const auto own = touched_.find(row_key); own != touched_.end()) return own->second.row();
+  if (const auto own = LowerBound(row_key); own != touched_.end() && own->first == row_key)
+    return own->second.row();
   if (!may_be_stored || IsInScope(row_key)) return kNoRow;
   ReadPeeked(row_key);
   return peeked_.mapped().before.row;
@@ -202,7 +215,7 @@ bool Transaction::HasValue(std::string_view row_key) {
 Transaction::Touched* Transaction::Find(std::string_view row_key, IfAbsent if_absent) {
   if (last_loaded_ != nullptr && last_loaded_->first == row_key) return &last_loaded_->second;
   MayTakeBreak();
-  const auto it = touched_.lower_bound(row_key);
+  const auto it = LowerBound(row_key);
   if (it != touched_.end() && it->first == row_key) return &(last_loaded_ = &*it)->second;
   // A scope removes everything that the clock before this event covers, which includes all stored cells.
   const bool is_removed = IsInScope(row_key);
@@ -217,7 +230,7 @@ Transaction::Touched* Transaction::Find(std::string_view row_key, IfAbsent if_ab
 
 void Transaction::NoteAbsent(std::string_view row_key) {
   MayTakeBreak();
-  const auto next = touched_.lower_bound(row_key);
+  const auto next = LowerBound(row_key);
   // After RemoveScope, rows may seem absent although the store has them.
   if (!scopes_.empty() || (next != touched_.end() && next->first == row_key)) return;
   // The row is about to be added.

@@ -346,6 +346,7 @@ class Transaction {
   Touched& TouchPeeked(TouchedRows::const_iterator next);
   void Recycle(TouchedRows::node_type entry);
   void Forget(TouchedRows::const_iterator row);
+  TouchedRows::iterator LowerBound(std::string_view row_key);
   void ForgetPeeked();
   void ForgetTouched();
   bool IsBreakDue() const { return context_.breaks != nullptr && context_.breaks->CountRow(); }
@@ -387,6 +388,7 @@ class Transaction {
   TouchedRows touched_;
   // A command usually reads, clears and writes one row in succession. Null after entries were erased.
   std::pair<const std::string, Touched>* last_loaded_ = nullptr;
+  std::optional<TouchedRows::iterator> newest_;  // the entry that TouchPeeked added last; none after erasures
   // The last row that was read and is not touched. A change of it need not read it again.
   TouchedRows::node_type peeked_;
   ScopeSet scopes_;

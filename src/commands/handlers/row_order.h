@@ -5,59 +5,16 @@
 #include <cstdint>
 #include <numeric>
 #include <string_view>
-#include <tuple>
 #include <utility>
 #include <vector>
 
-#include "orrery/base/pausing_less.h"
 #include "orrery/commands/command.h"
-#include "orrery/storage/row_key.h"
+#include "orrery/types/row_order.h"
 
 namespace orrery::commands {
 
-/// Rows are stored in the hash order of their keys and, within a hash, set or sorted set, of their elements.
-/// Writing thousands of rows in that order takes about half the time, thanks to memory locality. Commands
-/// with many keys or elements therefore sort them first.
-
-/// Sorting fewer items does not pay off.
-inline constexpr size_t kWorthSorting = 64;
-
-/// Makes a comparison with which a long sort takes breaks. *calls must outlive it.
-template <typename Less>
-auto WithBreaks(const storage::Transaction& transaction, size_t* calls, Less less) {
-  return PausingLess([&transaction] { transaction.MayTakeBreak(); }, calls, less);
-}
-
-/// Stably sorts items into row order, so that equal names become adjacent. name_of returns an item's key or
-/// element.
-template <typename Item, typename NameOf>
-void SortInRowOrder(const storage::Transaction& transaction, std::vector<Item>* items,
-                    const NameOf& name_of) {
-  struct Place {
-    uint64_t order;
-    std::string_view name;
-    size_t at;
-  };
-  std::vector<Place> places;
-  places.reserve(items->size());
-  for (size_t i = 0; i < items->size(); ++i) {
-    const std::string_view name = name_of((*items)[i]);
-    places.push_back({storage::KeyOrder(name), name, i});
-    transaction.MayTakeBreak();
-  }
-  size_t calls = 0;
-  const auto is_before = [](const Place& a, const Place& b) {
-    return std::tie(a.order, a.name, a.at) < std::tie(b.order, b.name, b.at);
-  };
-  std::sort(places.begin(), places.end(), WithBreaks(transaction, &calls, is_before));
-  std::vector<Item> sorted;
-  sorted.reserve(items->size());
-  for (const Place& place : places) {
-    sorted.push_back(std::move((*items)[place.at]));
-    transaction.MayTakeBreak();
-  }
-  *items = std::move(sorted);
-}
+using types::VisitInRowOrder;
+using types::WithBreaks;
 
 /// Returns the items of several collections in row order, with each name once. append(i, &items) adds the
 /// counts[i] items of a collection. join(&first, later) combines two items of one name. The memory is in
@@ -68,16 +25,16 @@ std::vector<Item> UniteInRowOrder(const storage::Transaction& transaction,
                                   const NameOf& name_of, const Join& join) {
   std::vector<Item> items;
   const auto fold = [&] {
-    SortInRowOrder(transaction, &items, name_of);
-    size_t kept = 0;
-    for (size_t i = 1; i < items.size(); ++i, transaction.MayTakeBreak()) {
-      if (name_of(items[i]) == name_of(items[kept])) {
-        join(&items[kept], items[i]);
-      } else if (++kept != i) {
-        items[kept] = std::move(items[i]);
-      }
-    }
-    if (!items.empty()) items.resize(kept + 1);
+    std::vector<Item> united;
+    united.reserve(items.size());
+    const auto name_at = [&](size_t i) -> std::string_view { return name_of(items[i]); };
+    types::SortAndVisit(transaction, items.size(), name_at, [&](size_t i) {
+      transaction.MayTakeBreak();
+      if (!united.empty() && name_of(united.back()) == name_of(items[i]))
+        return join(&united.back(), items[i]);
+      united.push_back(std::move(items[i]));
+    });
+    items = std::move(united);
   };
   constexpr uint64_t kRoomMin = 65536;
   uint64_t left = std::reduce(counts.begin(), counts.end());
@@ -102,15 +59,9 @@ std::vector<Item> UniteInRowOrder(const storage::Transaction& transaction,
 /// Visits the keys or elements in arguments first, first + step, and so on. Uses row order if there are many.
 template <typename Visit>
 void VisitInRowOrder(const CommandContext& context, size_t first, size_t step, const Visit& visit) {
-  if (context.argc() < first + step * kWorthSorting) {
-    for (size_t i = first; i < context.argc(); i += step) visit(i);
-    return;
-  }
-  std::vector<size_t> args;
-  args.reserve((context.argc() - first + step - 1) / step);
-  for (size_t i = first; i < context.argc(); i += step) args.push_back(i);
-  SortInRowOrder(context.transaction, &args, [&](size_t i) { return context.arg(i); });
-  for (const size_t i : args) visit(i);
+  const size_t count = (std::max(context.argc(), first) - first + step - 1) / step;
+  const auto name_at = [&](size_t n) { return context.arg(first + n * step); };
+  VisitInRowOrder(context.transaction, count, name_at, [&](size_t n) { visit(first + n * step); });
 }
 
 /// Visits the keys in arguments 1, 1 + step, and so on. Keeps that order if notifications would reveal

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <queue>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -33,17 +35,26 @@ class IndexAhead {
   std::string_view TakeEdit();
 
  private:
+  /// Sorts like the edit's text. The number decides most comparisons, which spares a cache miss.
+  struct SortKey {
+    uint64_t abbreviation = 0;
+    std::string_view edit;
+    auto operator<=>(const SortKey&) const = default;
+  };
   /// The next edit of a run.
   struct Head {
-    std::string_view edit;
+    SortKey key;
     size_t run = 0;
     size_t position = 0;
-    bool operator>(const Head& other) const { return edit > other.edit; }
+    bool operator>(const Head& other) const { return key > other.key; }
   };
+
+  SortKey SortKeyOf(std::string_view edit) const;
 
   causality::EventReader unlisted_;
   bool is_listing_ = true;
   size_t bytes_ = 0;
+  std::string usual_prefix_;         // the key and tag of the first edit
   std::vector<PackedStrings> runs_;  // each is sorted
   std::priority_queue<Head, std::vector<Head>, std::greater<>> heads_;
 };

@@ -325,14 +325,18 @@ void KeyView::CopyElementsOf(const KeyView& from) {
   // The copies get new places, because those of another slot may be later than the next ones here.
   const bool has_places = InfoOf(tag).has_fields && copies.size() <= kOrderedFieldsMax;
   if (has_places) std::ranges::stable_sort(copies, {}, &ElementCopy::place);
-  const std::string target = TagPrefix(tag);
+  const bool is_new = !HadRows(tag);
+  std::string row_key = TagPrefix(tag);
+  const size_t prefix_size = row_key.size();
   for (; !copies.empty(); copies.pop_front()) {
     ElementCopy& copy = copies.front();
     transaction_->MayTakeBreak();
     if (transaction_->is_overfull()) continue;
-    transaction_->AddValue(target + copy.element, std::move(copy.payload), {},
+    row_key.replace(prefix_size, std::string::npos, copy.element);
+    if (is_new) transaction_->NoteAbsent(row_key);
+    transaction_->AddValue(row_key, std::move(copy.payload), {},
                            has_places ? transaction_->NextPlace() : causality::Place());
-    if (copy.deadline_ms) AddDeadline(transaction_, target + copy.element, *copy.deadline_ms);
+    if (copy.deadline_ms) AddDeadline(transaction_, row_key, *copy.deadline_ms);
   }
   if (const auto deadline_ms = from.deadline())
     AddDeadline(transaction_, TagPrefix(RowTag::kHead), *deadline_ms);

@@ -1,7 +1,10 @@
 // HEXPIRE (https://redis.io/commands/hexpire/) and the other hash commands that take a FIELDS list.
 
+#include <vector>
+
 #include "commands/handlers/hashes/hash_support.h"
 #include "commands/table/command_families.h"
+#include "orrery/types/row_order.h"
 
 namespace orrery::commands {
 namespace {
@@ -43,12 +46,16 @@ void ExpireFields(CommandContext& context, TimeUnit unit, TimeBase base, std::st
   HashKey key = HashAt(context);
   const auto call = IsHash(context, key) ? ParseHExpireCall(context, unit, base, name) : std::nullopt;
   if (!call) return;
+  std::vector<int64_t> results(call->size());
+  const auto field_at = [&](size_t n) { return context.arg(call->first + n); };
+  const auto expire = [&](size_t n) { results[n] = ExpireField(context, &key, field_at(n), *call); };
+  types::VisitInRowOrder(context.transaction, results.size(), field_at, expire);
   bool changed = false;
-  context.reply.Array(call->size());
-  for (size_t i = call->first; i < call->end; ++i) {
-    const int64_t result = ExpireField(context, &key, context.arg(i), *call);
+  context.reply.Array(results.size());
+  for (const int64_t result : results) {
     changed = changed || result >= kFieldIsUpdated;
     context.reply.Integer(result);
+    context.transaction.MayTakeBreak();
   }
   if (changed) NotifyFieldDeadline(context, key, *call->deadline_ms);
 }

@@ -1,5 +1,6 @@
 // https://redis.io/commands/?group=set
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -59,7 +60,8 @@ void SPop(CommandContext& context) {
   if (popped.size() == key.Count()) {
     key.Remove();
   } else {
-    for (const std::string& member : popped) key.Erase(member);
+    VisitInRowOrder(context.transaction, popped, std::identity(),
+                    [&](const auto& member) { key.Erase(member); });
   }
   if (!popped.empty()) NotifyRemoval(context, key, KeyEventClass::kSet, "spop");
   if (one && popped.empty()) return context.reply.Null();

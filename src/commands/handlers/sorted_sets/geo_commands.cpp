@@ -1,7 +1,6 @@
 // https://redis.io/commands/?group=geo. Locations are stored as members of a sorted set.
 
 #include <cstdio>
-#include <utility>
 #include <vector>
 
 #include "commands/handlers/sorted_sets/geo_support.h"
@@ -75,7 +74,7 @@ void GeoAdd(CommandContext& context) {
     if (!point) return;
     scores.push_back({types::ScoreOfPoint(*point), context.arg(i + 2)});
   }
-  AddScores(context, options, std::move(scores));
+  AddScores(context, options, scores);
 }
 
 void GeoPos(CommandContext& context) {

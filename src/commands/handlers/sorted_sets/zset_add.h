@@ -29,6 +29,6 @@ struct AddedScore {
 
 /// Adds members to the key in argument 1. Replies with the number of new members (with CH, also changed
 /// ones), or with a type error.
-void AddScores(CommandContext& context, const AddOptions& options, std::vector<AddedScore> pairs);
+void AddScores(CommandContext& context, const AddOptions& options, const std::vector<AddedScore>& pairs);
 
 }  // namespace orrery::commands

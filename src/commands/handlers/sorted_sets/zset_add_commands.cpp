@@ -4,7 +4,6 @@
 
 #include <cmath>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "commands/handlers/row_order.h"
@@ -76,26 +75,24 @@ void AddPairs(CommandContext& context, AddOptions options, size_t from) {
     pairs.push_back({*score, context.arg(i + 1)});
   }
   if (options.increment) return Increase(context, options, pairs[0].member, pairs[0].score);
-  AddScores(context, options, std::move(pairs));
+  AddScores(context, options, pairs);
 }
 
 }  // namespace
 
 // An unchanged score is still written, so that the member survives a concurrent removal. It does not count as
 // a change in the reply.
-void AddScores(CommandContext& context, const AddOptions& options, std::vector<AddedScore> pairs) {
+void AddScores(CommandContext& context, const AddOptions& options, const std::vector<AddedScore>& pairs) {
   ZsetKey key = ZsetAt(context, 1);
   if (!IsZset(context, key)) return;
-  if (pairs.size() >= kWorthSorting)
-    SortInRowOrder(context.transaction, &pairs, [](const AddedScore& pair) { return pair.member; });
   int64_t added = 0, changed = 0;
-  for (const auto& [score, member] : pairs) {
-    const auto was = key.Score(member);
-    if (!AllowsUpdate(options, was, score)) continue;
-    key.Set(member, score);
+  VisitInRowOrder(context.transaction, pairs, &AddedScore::member, [&](const AddedScore& pair) {
+    const auto was = key.Score(pair.member);
+    if (!AllowsUpdate(options, was, pair.score)) return;
+    key.Set(pair.member, pair.score);
     added += was ? 0 : 1;
-    changed += was && *was != score ? 1 : 0;
-  }
+    changed += was && *was != pair.score ? 1 : 0;
+  });
   if (added + changed > 0) context.Notify(KeyEventClass::kSortedSet, "zadd", context.arg(1));
   context.reply.Integer(options.count_changed ? added + changed : added);
 }

@@ -4,6 +4,8 @@
 #include <cstdlib>
 #include <string>
 
+#include "orrery/types/row_order.h"
+
 namespace orrery::commands {
 
 using types::LexBound;
@@ -86,7 +88,8 @@ void StoreMembers(CommandContext& context, std::string_view event, std::string_v
                   const std::vector<ScoredMember>& members) {
   types::ZsetKey target(&context.transaction, context.db(), key);
   StoreResult(context, &target, members.size(), KeyEventClass::kSortedSet, event, [&] {
-    for (const ScoredMember& each : members) target.Set(each.member, each.score);
+    const auto set = [&](const ScoredMember& each) { target.Set(each.member, each.score); };
+    types::VisitInRowOrder(context.transaction, members, &ScoredMember::member, set);
   });
 }
 

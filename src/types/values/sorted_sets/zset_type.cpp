@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "orrery/base/pausing_less.h"
+#include "orrery/types/row_order.h"
 #include "orrery/types/zset_score.h"
 
 namespace orrery::types {
@@ -49,8 +49,7 @@ std::optional<std::vector<std::string>> ZsetKey::OwnOrder() const {
     return true;
   });
   size_t calls = 0;
-  std::sort(order.begin(), order.end(),
-            PausingLess([this] { transaction().MayTakeBreak(); }, &calls, std::less()));
+  std::sort(order.begin(), order.end(), WithBreaks(transaction(), &calls, std::less()));
   return order;
 }
 
@@ -72,7 +71,8 @@ std::vector<ScoredMember> ZsetKey::Slice(const RankRange& range, bool reverse) c
 
 void ZsetKey::EraseAll(const std::vector<ScoredMember>& members) {
   if (members.size() == Count()) return Remove();
-  for (const ScoredMember& member : members) Erase(member.member);
+  const auto erase = [this](const ScoredMember& each) { Erase(each.member); };
+  VisitInRowOrder(transaction(), members, &ScoredMember::member, erase);
 }
 
 void ZsetKey::EraseRange(const RankRange& range) {
