@@ -7,6 +7,7 @@
 #include "orrery/base/marks.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/storage/slot_row_key.h"
+#include "storage/rows/attached_rows.h"
 #include "storage/staged_changes.h"
 
 namespace orrery::storage {
@@ -53,10 +54,25 @@ bool Transaction::Decode(std::string_view bytes, Row* row) {
   return false;
 }
 
+std::optional<std::string_view> Transaction::FindAttached(std::string_view row_key) const {
+  return attached_ != nullptr ? attached_->Find(row_key) : std::nullopt;
+}
+
+// A key is in one slot, so it has either attached rows or others. A walk over many keys stays in our slot.
+std::span<const EncodedRows::KeyAndRow> Transaction::AttachedUnder(std::string_view prefix) const {
+  if (attached_ == nullptr || KeyPrefixSize(prefix) == 0) return {};
+  return attached_->Under(prefix);
+}
+
+Result<std::optional<std::string_view>> Transaction::ViewRow(std::string_view row_key) const {
+  if (const auto attached = FindAttached(row_key)) return attached;
+  return store_->View(Table::kRows, SlotRowKey(context_.slot, row_key).view());
+}
+
 void Transaction::ReadPeeked(std::string_view row_key) {
   if (!peeked_.empty() && peeked_.key() == row_key) return;
   StoredRow& stored = BeginPeeked(row_key).before;
-  const auto bytes = store_->View(Table::kRows, SlotRowKey(context_.slot, row_key).view());
+  const auto bytes = ViewRow(row_key);
   if (!bytes.ok()) status_ = bytes.status();
   const bool exists = bytes.ok() && *bytes && Decode(**bytes, &stored.row);
   exists ? CountBytes((*bytes)->size()) : stored.row.cells.clear();
@@ -99,12 +115,13 @@ void Transaction::ForgetPeeked() {
 
 void Transaction::ForgetTouched() {
   ForgetPeeked();
+  attached_.reset();
   for (; !touched_.empty(); MayTakeBreak()) Forget(touched_.begin());
 }
 
 void Transaction::ForgetUnchanged() {
   ForgetPeeked();
-  has_attachments_ = false;
+  attached_.reset();
   for (auto next = touched_.begin(); next != touched_.end(); MayTakeBreak()) {
     if (const auto row = next++; !row->second.differs) Forget(row);
   }
@@ -115,7 +132,7 @@ void Transaction::NextCommand() {
   bytes_until_check_ = context_.command_bytes_max;
   last_loaded_ = nullptr;
   expired_keys_ = 0;
-  if (has_attachments_) ForgetUnchanged();
+  if (attached_ != nullptr) ForgetUnchanged();
   if (SlowsDownReads()) Stage();
 }
 
@@ -191,7 +208,7 @@ const Row& Transaction::Peek(std::string_view row_key, bool may_be_stored) {
   MayTakeBreak();
   if (const auto own = LowerBound(row_key); own != touched_.end() && own->first == row_key)
     return own->second.row();
-  if (!may_be_stored || IsInScope(row_key)) return kNoRow;
+  if ((!may_be_stored && attached_ == nullptr) || IsInScope(row_key)) return kNoRow;
   ReadPeeked(row_key);
   return peeked_.mapped().before.row;
 }
@@ -206,7 +223,7 @@ bool Transaction::HasValue(std::string_view row_key) {
   MayTakeBreak();
   if (!touched_.contains(row_key) && !IsInScope(row_key)) {
     if (context_.breaks != nullptr) context_.breaks->CountLookup(row_key);
-    const auto bytes = store_->View(Table::kRows, SlotRowKey(context_.slot, row_key).view());
+    const auto bytes = ViewRow(row_key);
     if (bytes.ok() && (!*bytes || causality::SoleValue(**bytes))) return bytes->has_value();
   }
   return Peek(row_key, /*may_be_stored=*/true).HasValue();
@@ -224,7 +241,8 @@ Transaction::Touched* Transaction::Find(std::string_view row_key, IfAbsent if_ab
   if (peeked_.mapped().before.row.empty() && if_absent == IfAbsent::kReturnNull) return nullptr;
   Touched& touched = TouchPeeked(it);
   if (is_removed) touched.Modify().cells.clear();
-  touched.stood = touched.row().HasValue();
+  touched.attached = FindAttached(row_key).has_value();
+  touched.stood = !touched.attached && touched.row().HasValue();
   return &touched;
 }
 
@@ -246,6 +264,14 @@ Row Transaction::GetBefore(std::string_view row_key) {
 }
 
 void Transaction::VisitOwn(std::string_view prefix, const OwnVisitor& visit) const {
+  if (const auto rows = AttachedUnder(prefix); !rows.empty()) {
+    Row row;
+    for (const auto& [row_key, bytes] : rows) {
+      if (causality::DecodeRow(bytes, &row)) visit(row_key, /*stood=*/false, row);
+      MayTakeBreakAfter(bytes.size());
+    }
+    return;
+  }
   for (auto it = touched_.lower_bound(prefix); it != touched_.end() && it->first.starts_with(prefix); ++it) {
     visit(it->first, it->second.stood, it->second.row());
     MayTakeBreak();
@@ -429,14 +455,21 @@ void Transaction::NoteCollection(std::string_view row_key) {
   if (!MayHaveCollections()) own_collections_ = IsCollectionRow(row_key);
 }
 
-void Transaction::Attach(std::string row_key, Row row) {
-  MayTakeBreak();
-  NoteCollection(row_key);
-  CountBytes(row_key.size() + row.PayloadBytes());
-  Touched touched;
-  touched.before.row = std::move(row);
-  touched.attached = has_attachments_ = true;
-  touched_.insert_or_assign(touched_.end(), std::move(row_key), std::move(touched));
+bool Transaction::Attach(const EncodedRows& rows) {
+  if (rows.empty()) return true;
+  Row decoded;
+  for (const auto& [row_key, bytes] : rows) {
+    if (!causality::DecodeRow(bytes, &decoded)) return false;
+    NoteCollection(row_key);
+    MayTakeBreakAfter(bytes.size());
+  }
+  attached_ = std::make_unique<AttachedRows>(rows, std::bind_front(&Transaction::MayTakeBreakAfter, this));
+  // An earlier command may have found some of these rows absent.
+  ForgetPeeked();
+  for (auto next = touched_.begin(); next != touched_.end();) {
+    if (const auto row = next++; FindAttached(row->first)) Forget(row);
+  }
+  return true;
 }
 
 causality::Event Transaction::TakeEvent(std::vector<RowUpdate>* rows) {
@@ -452,6 +485,7 @@ void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* row
   event->hlc = context_.hlc;
   event->scopes.clear();
   deck_.reset();
+  attached_.reset();
   if (staged_) {
     Stage();
     event->changes.clear();

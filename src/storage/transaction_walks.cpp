@@ -6,6 +6,7 @@
 #include "orrery/storage/checked_cursor.h"
 #include "orrery/storage/slot_row_key.h"
 #include "orrery/storage/transaction.h"
+#include "storage/rows/attached_rows.h"
 
 namespace orrery::storage {
 
@@ -40,9 +41,21 @@ bool Transaction::WalkStored(CheckedCursor* cursor, std::string_view end, const 
   return goes_on;
 }
 
+template <typename OnBytes>
+void Transaction::WalkAttached(std::string_view prefix, std::string_view from, const OnBytes& on_bytes) {
+  ++open_cursors_;
+  for (const auto& [row_key, bytes] : attached_->Under(prefix, from)) {
+    if (IsBreakDueInWalk()) context_.breaks->Take();
+    CountBytes(row_key.size() + bytes.size());
+    if (!status_.ok() || !on_bytes(row_key, bytes)) break;
+  }
+  --open_cursors_;
+}
+
 template <typename OnRow, typename OnBytes>
 void Transaction::Walk(std::string_view prefix, std::string_view from, const OnRow& on_row,
                        const OnBytes& on_bytes) {
+  if (!AttachedUnder(prefix).empty()) return WalkAttached(prefix, from, on_bytes);
   std::string_view first_stored = std::max(prefix, from);
   const bool meets_scope = !scopes_.empty() && scopes_.Meets(prefix);
   if (const std::string_view end = meets_scope ? scopes_.EndOfTrimAt(first_stored) : std::string_view();

@@ -157,11 +157,8 @@ std::string CommandHarness::Execute(const replication::Request& request) {
   types::TestSlot& slot = SlotAt(request.slot);
   slot.set_wanted_key_events(wanted_key_events_);
   slot.Run([&](storage::Transaction& transaction) {
-    for (const auto& [row_key, bytes] : request.attachments) {
-      causality::Row row;
-      ORRERY_CHECK(causality::DecodeRow(bytes, &row));
-      transaction.Attach(std::string(row_key), std::move(row));
-    }
+    const bool is_well_formed = transaction.Attach(request.attachments);
+    ORRERY_CHECK(is_well_formed);
     executor_.Execute(request, &transaction, &reply);
     ORRERY_CHECK(request.traits.writes || !transaction.changed());
   });

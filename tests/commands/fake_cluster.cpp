@@ -186,11 +186,8 @@ Response FakeCluster::Execute(const Request& request) {
   const bool known = slots_.contains(request.slot);
   Response response;
   const auto event = slot(request.slot).Run([&](storage::Transaction& transaction) {
-    for (const auto& [row_key, bytes] : request.attachments) {
-      causality::Row row;
-      ORRERY_CHECK(causality::DecodeRow(bytes, &row));
-      transaction.Attach(std::string(row_key), std::move(row));
-    }
+    const bool is_well_formed = transaction.Attach(request.attachments);
+    ORRERY_CHECK(is_well_formed);
     executor_.Execute(request, &transaction, &response.reply);
   });
   if (event) {

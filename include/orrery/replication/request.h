@@ -14,7 +14,7 @@
 #include "orrery/base/packed_strings.h"
 #include "orrery/base/slot.h"
 #include "orrery/messaging/endpoint.h"
-#include "orrery/replication/encoded_rows.h"
+#include "orrery/storage/encoded_rows.h"
 #include "orrery/storage/transaction.h"
 
 namespace orrery::replication {
@@ -111,7 +111,7 @@ struct Request : SessionOptions {
   /// Set by the coordinator while it executes the request.
   const KeyReservations* reservations = nullptr;
   /// Rows of other slots that the command needs. Read-only at the coordinator.
-  EncodedRows attachments;
+  storage::EncodedRows attachments;
   /// Set if the request is a step of a transaction over several slots.
   std::shared_ptr<const Step> step;
 

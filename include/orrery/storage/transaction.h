@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,6 +17,7 @@
 #include "orrery/storage/breaks.h"
 #include "orrery/storage/chunk_sizes.h"
 #include "orrery/storage/deck.h"
+#include "orrery/storage/encoded_rows.h"
 #include "orrery/storage/key_event.h"
 #include "orrery/storage/row_store.h"
 #include "orrery/storage/scope_set.h"
@@ -23,6 +25,7 @@
 
 namespace orrery::storage {
 
+class AttachedRows;
 class CheckedCursor;
 class RowObserver;
 class StagedChanges;
@@ -191,7 +194,7 @@ class Transaction {
   /// Whether the row shows a value. It usually copies nothing.
   bool HasValue(std::string_view row_key);
   /// Whether the command sees just what the store has.
-  bool is_untouched() const { return touched_.empty() && scopes_.empty(); }
+  bool is_untouched() const { return touched_.empty() && scopes_.empty() && attached_ == nullptr; }
   /// Lets later calls skip reading this row. REQUIRES: it does not exist, or this command has touched it.
   void NoteAbsent(std::string_view row_key);
   /// Calls visit for each row whose key begins with prefix, in order, until it returns false. Begins
@@ -217,9 +220,9 @@ class Transaction {
   /// Like Scan, for the rows of large strings. It does not copy their chunks.
   using ChunkVisitor = std::function<bool(std::string_view row_key, std::string_view payload)>;
   void ScanChunks(std::string_view prefix, std::string_view from, const ChunkVisitor& visit);
-  /// Calls visit for each row whose key begins with prefix and that this command has touched, in order. All
-  /// functions but Peek and the scans touch a row. stood: the row showed a value before this command, and no
-  /// scope of this command removes it.
+  /// Calls visit for each row whose key begins with prefix and that this command has touched or attached, in
+  /// order. All functions but Peek and the scans touch a row. stood: the row showed a value before this
+  /// command, and no scope of this command removes it. `now` is valid only during the call.
   using OwnVisitor = std::function<void(std::string_view row_key, bool stood, const causality::Row& now)>;
   void VisitOwn(std::string_view prefix, const OwnVisitor& visit) const;
   /// Whether a scope of this command removes everything that the store has under the prefix.
@@ -286,9 +289,10 @@ class Transaction {
   /// row.
   void RemoveAllBut(std::string_view prefix, std::vector<std::string> spared);
 
-  /// Adds a row of another slot, which the entry node has fetched. Get and Scan find it under its row key. It
-  /// must not be changed.
-  void Attach(std::string row_key, causality::Row row);
+  /// Adds rows of other slots, which the entry node has fetched. Reads find them under their row keys. They
+  /// must not be changed. Returns false, and adds nothing, if one of them is malformed. REQUIRES: the command
+  /// has not begun.
+  [[nodiscard]] bool Attach(const EncodedRows& rows);
 
   bool changed() const { return !scopes_.empty() || has_changes_; }
   /// Roughly the memory that the changes take.
@@ -358,6 +362,8 @@ class Transaction {
   template <typename OnRow, typename OnBytes>
   void Walk(std::string_view prefix, std::string_view from, const OnRow& on_row, const OnBytes& on_bytes);
   template <typename OnBytes>
+  void WalkAttached(std::string_view prefix, std::string_view from, const OnBytes& on_bytes);
+  template <typename OnBytes>
   bool WalkStored(CheckedCursor* cursor, std::string_view end, const OnBytes& on_bytes);
   bool Decode(std::string_view bytes, causality::Row* row);
 
@@ -365,7 +371,13 @@ class Transaction {
   Touched* Find(std::string_view row_key, IfAbsent if_absent);
   Touched& Load(std::string_view row_key) { return *Find(row_key, IfAbsent::kTouch); }
   void AddScope(causality::ScopeRemoval scope);
-  bool IsInScope(std::string_view row_key) const { return !scopes_.empty() && scopes_.Contains(row_key); }
+  std::optional<std::string_view> FindAttached(std::string_view row_key) const;
+  std::span<const EncodedRows::KeyAndRow> AttachedUnder(std::string_view prefix) const;
+  /// An attached or stored row.
+  Result<std::optional<std::string_view>> ViewRow(std::string_view row_key) const;
+  bool IsInScope(std::string_view row_key) const {
+    return !scopes_.empty() && scopes_.Contains(row_key) && !FindAttached(row_key);
+  }
   const causality::Cell* LatestOwnIncrement(const causality::Row& row) const;
   void AddCell(std::string_view row_key, causality::Cell&& cell);
   void CountChange(std::string_view row_key, size_t payload_bytes);
@@ -391,11 +403,11 @@ class Transaction {
   std::optional<TouchedRows::iterator> newest_;  // the entry that TouchPeeked added last; none after erasures
   // The last row that was read and is not touched. A change of it need not read it again.
   TouchedRows::node_type peeked_;
+  std::unique_ptr<AttachedRows> attached_;  // null if there are none
   ScopeSet scopes_;
   size_t bytes_until_check_ = context_.command_bytes_max;
   bool is_overfull_ = false;
   bool has_changes_ = false;
-  bool has_attachments_ = false;
   bool own_collections_ = false;
   bool expiry_is_suspended_ = false;
   uint64_t expired_keys_ = 0;

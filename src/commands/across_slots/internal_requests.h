@@ -16,7 +16,7 @@ namespace orrery::commands {
 /// builder fills in the arguments and traits; the caller sets the slot and session options.
 
 /// Rows as orrery.fetch sends them.
-using FetchedRows = replication::EncodedRows;
+using FetchedRows = storage::EncodedRows;
 
 void BuildFetch(const std::vector<std::string_view>& keys, replication::Request* request);
 /// Fetches only the first or last element of a list. For another type, fetches one row that reveals the type.

@@ -28,7 +28,7 @@ bool RunNextCommand(const ShardContext& context, const Request& request, uint64_
                     storage::Transaction* transaction, std::string* reply) {
   transaction->NextCommand();
   if (instant_ms != 0) transaction->SetTime(instant_ms);
-  if (!AttachRows(request, transaction)) return false;
+  if (!transaction->Attach(request.attachments)) return false;
   context.executor->Execute(request, transaction, reply);
   transaction->ForgetUnchanged();  // the next command of this slot may be far off
   return true;
@@ -36,15 +36,6 @@ bool RunNextCommand(const ShardContext& context, const Request& request, uint64_
 
 uint64_t SeedOfCommand(const Request& request, uint64_t commands_before) {
   return request.step->attempt.transaction.nonce ^ (uint64_t{request.slot} << 48) ^ commands_before;
-}
-
-bool AttachRows(const Request& request, storage::Transaction* transaction) {
-  for (const auto& [row_key, bytes] : request.attachments) {
-    causality::Row row;
-    if (!causality::DecodeRow(bytes, &row)) return false;
-    transaction->Attach(std::string(row_key), std::move(row));
-  }
-  return true;
 }
 
 bool BringsChunkedValue(const Request& request) {

@@ -19,8 +19,6 @@ bool RunNextCommand(const ShardContext& context, const Request& request, uint64_
 /// The seed for a command of a transaction over several slots. A guess and the coordinator thus draw the same
 /// elements. commands_before: those of the attempt in this slot; both must count them alike.
 uint64_t SeedOfCommand(const Request& request, uint64_t commands_before);
-/// Adds the request's rows of other slots to the transaction. Returns false if they are malformed.
-bool AttachRows(const Request& request, storage::Transaction* transaction);
 /// Whether an attached row is that of a string in chunks.
 bool BringsChunkedValue(const Request& request);
 /// The bytes of the keys and values that the event writes. Its encoding is a little larger.

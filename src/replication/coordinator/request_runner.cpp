@@ -198,7 +198,7 @@ void RequestRunner::RunBody(Execution* execution, storage::Transaction* transact
 void RequestRunner::ExecuteCommand(Execution* execution, storage::Transaction* transaction,
                                    EventPacker* packer) {
   PendingRequest& pending = *execution->pending;
-  execution->is_malformed = !AttachRows(pending.request, transaction);
+  execution->is_malformed = !transaction->Attach(pending.request.attachments);
   if (!execution->is_malformed)
     context_.executor->Execute(pending.request, transaction, &pending.response.reply);
   execution->TakeChanges(transaction, packer);

@@ -12,7 +12,7 @@
 #include "orrery/base/codec.h"
 #include "orrery/base/shared_bytes.h"
 
-namespace orrery::replication {
+namespace orrery::storage {
 
 /// A list of (row key, encoded row), in the form that it has in a message. A million rows thus travel
 /// without an allocation for each. The bytes are in pieces that never change, so copies and joined lists
@@ -90,4 +90,4 @@ class EncodedRows {
   size_t bytes_ = 0;
 };
 
-}  // namespace orrery::replication
+}  // namespace orrery::storage
