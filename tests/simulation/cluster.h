@@ -196,12 +196,12 @@ class Cluster final : private NetworkUser, private NodeHost {
   bool healed_ = false;
   std::vector<size_t> members_;
   std::set<size_t> leaving_;
-  std::set<size_t> gone_;         ///< lost for good, but not removed yet
-  std::set<size_t> unwanted_;     ///< removed, but running again
-  std::set<size_t> off_;          ///< switched off for good
+  std::set<size_t> gone_;           ///< lost for good, but not removed yet
+  std::set<size_t> unwanted_;       ///< removed, but running again
+  std::set<size_t> off_;            ///< switched off for good
   std::set<size_t> aware_of_data_;  ///< as far as StartStranger has seen
-  std::set<size_t> wanted_back_;  ///< were still shutting down when everything healed
-  size_t used_ = 0;               ///< machines that are or were members; the next one is spare
+  std::set<size_t> wanted_back_;    ///< were still shutting down when everything healed
+  size_t used_ = 0;                 ///< machines that are or were members; the next one is spare
   ClusterWatcher* watcher_ = nullptr;
   RequestListener* listener_ = nullptr;
   FrameTap tap_;

@@ -93,7 +93,7 @@ class TransferTarget {
   std::set<SlotId> todo_;
   ReachCheck reach_;
   bool may_begin_ = true;  ///< false until a change may let another transfer start
-  SlotSet checks_;  ///< transfers that may be complete
+  SlotSet checks_;         ///< transfers that may be complete
   uint64_t next_probe_ = kProbeBit;
 };
 

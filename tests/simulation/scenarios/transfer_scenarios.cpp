@@ -41,7 +41,9 @@ TEST(TransferScenario, CopyOfATransferThatEndsWithARestartIsDropped) {
   const size_t target = s.away(0);
   EXPECT_EQ(s.Do(s.home(0), 'a', "SET", {"7"}), "+OK\r\n");
   s.RunFor(3'000'000);
-  const auto shard = [&]() -> const auto& { return s.cluster().node(target).ShardOf(s.slot()); };
+  const auto shard = [&]() -> const auto& {
+    return s.cluster().node(target).ShardOf(s.slot());
+  };
   const auto rows = [&] {
     const auto* replica = shard().slots().Find(s.slot());
     return replica == nullptr ? 0 : replica->row_count();
