@@ -208,7 +208,7 @@ const Row& Transaction::Peek(std::string_view row_key, bool may_be_stored) {
   MayTakeBreak();
   if (const auto own = LowerBound(row_key); own != touched_.end() && own->first == row_key)
     return own->second.row();
-  if ((!may_be_stored && attached_ == nullptr) || IsInScope(row_key)) return kNoRow;
+  if ((!may_be_stored && !FindAttached(row_key)) || IsInScope(row_key)) return kNoRow;
   ReadPeeked(row_key);
   return peeked_.mapped().before.row;
 }
@@ -464,7 +464,7 @@ bool Transaction::Attach(const EncodedRows& rows) {
     MayTakeBreakAfter(bytes.size());
   }
   attached_ = std::make_unique<AttachedRows>(rows, std::bind_front(&Transaction::MayTakeBreakAfter, this));
-  // An earlier command may have found some of these rows absent.
+  // An earlier command may have found some of these rows absent. ForgetUnchanged keeps those in a scope.
   ForgetPeeked();
   for (auto next = touched_.begin(); next != touched_.end();) {
     if (const auto row = next++; FindAttached(row->first)) Forget(row);
