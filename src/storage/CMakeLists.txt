@@ -3,6 +3,7 @@ orrery_module(storage
   FOLDERS rows batch hints resident rocks
   SOURCES
     rows/attached_rows.cpp rows/checked_cursor.cpp rows/range_removal.cpp rows/row_key.cpp rows/scope_set.cpp
+    rows/shelf.cpp
     batch/buffered_row_store.cpp batch/deleted_ranges.cpp batch/hash_index.cpp batch/merged_cursor.cpp
     batch/pending_batch.cpp
     hints/hint_store.cpp

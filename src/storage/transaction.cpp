@@ -8,6 +8,7 @@
 #include "orrery/storage/row_key.h"
 #include "orrery/storage/slot_row_key.h"
 #include "storage/rows/attached_rows.h"
+#include "storage/rows/shelf.h"
 #include "storage/staged_changes.h"
 
 namespace orrery::storage {
@@ -25,12 +26,12 @@ Transaction::~Transaction() {
   ForgetTouched();
 }
 
-std::vector<Transaction::TouchedRows::node_type>& Transaction::SpareEntries() {
+std::vector<TouchedRows::node_type>& Transaction::SpareEntries() {
   static thread_local std::vector<TouchedRows::node_type> spare;
   return spare;
 }
 
-Transaction::Touched& Transaction::BeginPeeked(std::string_view row_key) {
+TouchedRow& Transaction::BeginPeeked(std::string_view row_key) {
   if (context_.breaks != nullptr) context_.breaks->CountLookup(row_key);
   if (std::vector<TouchedRows::node_type>& spare = SpareEntries(); peeked_.empty() && !spare.empty()) {
     peeked_ = std::move(spare.back());
@@ -42,8 +43,8 @@ Transaction::Touched& Transaction::BeginPeeked(std::string_view row_key) {
   }
   peeked_.key().clear();
   peeked_.key().append(row_key);
-  Touched& touched = peeked_.mapped();
-  touched.differs = touched.attached = touched.stood = false;
+  TouchedRow& touched = peeked_.mapped();
+  touched.differs = touched.attached = touched.stood = touched.is_lent = false;
   touched.removed.clear();
   return touched;
 }
@@ -79,11 +80,51 @@ void Transaction::ReadPeeked(std::string_view row_key) {
   stored.hash = exists && context_.expects_changes ? RowHash(row_key, **bytes) : 0;
 }
 
-Transaction::Touched& Transaction::TouchPeeked(TouchedRows::const_iterator next) {
-  newest_ = touched_.insert(next, std::move(peeked_));
+TouchedRow& Transaction::TouchPeeked(TouchedRows::const_iterator next) {
+  const auto left = std::exchange(newest_, touched_.insert(next, std::move(peeked_)));
   last_loaded_ = &**newest_;
   peeked_ = {};
+  if (touched_.size() > context_.unshelved_rows && left) MayShelve(*left, last_loaded_->first);
   return last_loaded_->second;
+}
+
+// A change ends all references to its row.
+void Transaction::MayShelve(TouchedRows::const_iterator left, std::string_view next_key) {
+  const auto& [row_key, touched] = *left;
+  if (!touched.differs || open_cursors_ > 0) return;
+  if (touched.is_lent && !ORRERY_MUTATION("lent-rows-shelved")) return;
+  if (shelf_ == nullptr) shelf_ = std::make_unique<Shelf>();
+  if (!shelf_->Takes(row_key, touched, next_key)) return;
+  ORRERY_MARK("changed row shelved");
+  shelf_->Add(row_key, touched);
+  Recycle(touched_.extract(left));
+}
+
+// Returns null if the shelf lacks the row. REQUIRES: so does `touched_`, whose next row is `next`.
+TouchedRow* Transaction::Unshelve(std::string_view row_key, TouchedRows::const_iterator next) {
+  if (shelf_ == nullptr || ORRERY_MUTATION("reads-miss-shelved-rows")) return nullptr;
+  const size_t index = shelf_->LowerBound(row_key);
+  return index < shelf_->size() && shelf_->KeyAt(index) == row_key ? &Unshelve(index, next) : nullptr;
+}
+
+// The shelf keeps its copy. So the row is never shelved again, and `newest_` need not know of it.
+TouchedRow& Transaction::Unshelve(size_t index, TouchedRows::const_iterator next) {
+  shelf_->Read(index, &BeginPeeked(shelf_->KeyAt(index)));
+  return touched_.insert(next, std::exchange(peeked_, {}))->second;
+}
+
+// For taking all rows in order. Makes the first one that of `touched_`. Returns false if there is none.
+bool Transaction::BringFirstRow() {
+  if (shelf_ == nullptr || shelf_->size() == 0) return !touched_.empty();
+  const auto order =
+      touched_.empty() ? std::strong_ordering::less : shelf_->KeyAt(0) <=> touched_.begin()->first;
+  if (std::is_lt(order)) Unshelve(size_t{0}, touched_.begin());
+  if (std::is_lteq(order)) shelf_->RemoveFirst();
+  return true;
+}
+
+OwnRowCursor Transaction::OwnRows(std::string_view prefix, std::string_view from) const {
+  return {touched_, shelf_.get(), prefix, std::max(prefix, from)};
 }
 
 void Transaction::Recycle(TouchedRows::node_type entry) {
@@ -100,7 +141,7 @@ void Transaction::Forget(TouchedRows::const_iterator row) {
 }
 
 // A command with many rows touches them in order, so the place is mostly right after the newest one.
-Transaction::TouchedRows::iterator Transaction::LowerBound(std::string_view row_key) {
+TouchedRows::iterator Transaction::LowerBound(std::string_view row_key) {
   constexpr size_t kQuickToSearch = 16;
   if (touched_.size() > kQuickToSearch && newest_ && (*newest_)->first < row_key) {
     const auto next = *newest_ == std::prev(touched_.end()) ? touched_.end() : std::next(*newest_);
@@ -116,6 +157,7 @@ void Transaction::ForgetPeeked() {
 void Transaction::ForgetTouched() {
   ForgetPeeked();
   attached_.reset();
+  shelf_.reset();
   for (; !touched_.empty(); MayTakeBreak()) Forget(touched_.begin());
 }
 
@@ -141,6 +183,7 @@ void Transaction::NextCommand() {
 // will stage most of their rows anyway, so they do it early.
 bool Transaction::SlowsDownReads() const {
   constexpr size_t kTouchedMax = 32, kTouchedMaxOnceStaged = 8;
+  if (shelf_ != nullptr) return true;
   if (touched_.size() + scopes_.size() > (staged_ ? kTouchedMaxOnceStaged : kTouchedMax)) return true;
   if (!MayHaveCollections() || context_.observer == nullptr) return false;
   return std::ranges::any_of(touched_, [this](const auto& entry) {
@@ -159,7 +202,8 @@ void Transaction::Stage() {
       causality::ScopeRemoval scope = scopes_.TakeFirst();
       if (status_.ok()) status_ = staged_->RemoveScope(std::move(scope), [this] { TakeBreak(); });
     }
-    for (auto& [row_key, touched] : touched_) {
+    for (; BringFirstRow(); Forget(touched_.begin())) {
+      const auto& [row_key, touched] = *touched_.begin();
       CountBytes(row_key.size() + touched.row().PayloadBytes());
       if (status_.ok() && touched.differs)
         status_ = staged_->ChangeRow(row_key, touched.removed, touched.now);
@@ -171,8 +215,8 @@ void Transaction::Stage() {
 
 size_t Transaction::ChangedBytes() const {
   size_t bytes = staged_ ? staged_->bytes() : 0;
-  for (const auto& [row_key, touched] : touched_) {
-    if (touched.differs) bytes += StagedChanges::BytesOf(row_key, touched.now);
+  for (OwnRowCursor own = OwnRows(); own.Valid(); own.Next()) {
+    if (own.touched().differs) bytes += StagedChanges::BytesOf(own.key(), own.touched().now);
     MayTakeBreak();
   }
   return bytes;
@@ -195,19 +239,20 @@ void Transaction::Discard() {
   expired_keys_ = 0;
 }
 
-causality::Row& Transaction::Touched::Modify() {
-  if (!std::exchange(differs, true)) now = before.row;
-  return now;
+const Row& Transaction::Lend(TouchedRow* touched) {
+  touched->is_lent = true;
+  return touched->row();
 }
 
 const Row& Transaction::Get(std::string_view row_key) {
-  return Load(row_key).row();
+  return Lend(&Load(row_key));
 }
 
 const Row& Transaction::Peek(std::string_view row_key, bool may_be_stored) {
   MayTakeBreak();
-  if (const auto own = LowerBound(row_key); own != touched_.end() && own->first == row_key)
-    return own->second.row();
+  const auto own = LowerBound(row_key);
+  if (own != touched_.end() && own->first == row_key) return own->second.row();
+  if (const TouchedRow* const shelved = Unshelve(row_key, own)) return shelved->row();
   if ((!may_be_stored && !FindAttached(row_key)) || IsInScope(row_key)) return kNoRow;
   ReadPeeked(row_key);
   return peeked_.mapped().before.row;
@@ -215,13 +260,13 @@ const Row& Transaction::Peek(std::string_view row_key, bool may_be_stored) {
 
 const Row& Transaction::GetIfAny(std::string_view row_key) {
   last_loaded_ = nullptr;  // a command that names one element again and again must take breaks, too
-  const Touched* const touched = Find(row_key, IfAbsent::kReturnNull);
-  return touched != nullptr ? touched->row() : kNoRow;
+  TouchedRow* const touched = Find(row_key, IfAbsent::kReturnNull);
+  return touched != nullptr ? Lend(touched) : kNoRow;
 }
 
 bool Transaction::HasValue(std::string_view row_key) {
   MayTakeBreak();
-  if (!touched_.contains(row_key) && !IsInScope(row_key)) {
+  if (shelf_ == nullptr && !touched_.contains(row_key) && !IsInScope(row_key)) {
     if (context_.breaks != nullptr) context_.breaks->CountLookup(row_key);
     const auto bytes = ViewRow(row_key);
     if (bytes.ok() && (!*bytes || causality::SoleValue(**bytes))) return bytes->has_value();
@@ -229,17 +274,18 @@ bool Transaction::HasValue(std::string_view row_key) {
   return Peek(row_key, /*may_be_stored=*/true).HasValue();
 }
 
-Transaction::Touched* Transaction::Find(std::string_view row_key, IfAbsent if_absent) {
+TouchedRow* Transaction::Find(std::string_view row_key, IfAbsent if_absent) {
   if (last_loaded_ != nullptr && last_loaded_->first == row_key) return &last_loaded_->second;
   MayTakeBreak();
   const auto it = LowerBound(row_key);
   if (it != touched_.end() && it->first == row_key) return &(last_loaded_ = &*it)->second;
+  if (TouchedRow* const shelved = Unshelve(row_key, it)) return shelved;
   // A scope removes everything that the clock before this event covers, which includes all stored cells.
   const bool is_removed = IsInScope(row_key);
   if (is_removed && if_absent == IfAbsent::kReturnNull) return nullptr;
   ReadPeeked(row_key);
   if (peeked_.mapped().before.row.empty() && if_absent == IfAbsent::kReturnNull) return nullptr;
-  Touched& touched = TouchPeeked(it);
+  TouchedRow& touched = TouchPeeked(it);
   if (is_removed) touched.Modify().cells.clear();
   touched.attached = FindAttached(row_key).has_value();
   touched.stood = !touched.attached && touched.row().HasValue();
@@ -251,6 +297,7 @@ void Transaction::NoteAbsent(std::string_view row_key) {
   const auto next = LowerBound(row_key);
   // After RemoveScope, rows may seem absent although the store has them.
   if (!scopes_.empty() || (next != touched_.end() && next->first == row_key)) return;
+  if (Unshelve(row_key, next) != nullptr) return;
   // The row is about to be added.
   store_->PrefetchKey(store_->HintFor(Table::kRows, SlotRowKey(context_.slot, row_key)));
   BeginPeeked(row_key).before.Clear();
@@ -272,8 +319,8 @@ void Transaction::VisitOwn(std::string_view prefix, const OwnVisitor& visit) con
     }
     return;
   }
-  for (auto it = touched_.lower_bound(prefix); it != touched_.end() && it->first.starts_with(prefix); ++it) {
-    visit(it->first, it->second.stood, it->second.row());
+  for (OwnRowCursor own = OwnRows(prefix); own.Valid(); own.Next()) {
+    visit(own.key(), own.touched().stood, own.touched().row());
     MayTakeBreak();
   }
 }
@@ -363,7 +410,7 @@ void Transaction::AddIncrement(std::string_view row_key, const Combine& combine,
 }
 
 void Transaction::AddCell(std::string_view row_key, Cell&& cell) {
-  Touched& touched = Load(row_key);
+  TouchedRow& touched = Load(row_key);
   ORRERY_CHECK(!touched.attached);
   has_changes_ = true;
   NoteCollection(row_key);
@@ -371,6 +418,7 @@ void Transaction::AddCell(std::string_view row_key, Cell&& cell) {
     deck_.reset();
   const size_t payload_bytes = cell.payload.size();
   touched.Modify().Upsert(std::move(cell));
+  touched.is_lent = false;
   CountChange(row_key, payload_bytes);
 }
 
@@ -385,8 +433,9 @@ void Transaction::CountChange(std::string_view row_key, size_t payload_bytes) {
 void Transaction::CheckSize() {
   constexpr size_t kChecksPerLimitMax = 8;
   size_t bytes = 0;
-  for (const auto& [row_key, touched] : touched_) {
+  for (OwnRowCursor own = OwnRows(); own.Valid(); own.Next()) {
     MayTakeBreak();
+    const TouchedRow& touched = own.touched();
     if (!touched.differs) continue;
     bool has_new_cell = false;
     for (const Cell& cell : touched.now.cells) {
@@ -394,7 +443,7 @@ void Transaction::CheckSize() {
       has_new_cell = true;
       bytes += cell.payload.size();
     }
-    if (has_new_cell || !touched.removed.empty()) bytes += row_key.size();
+    if (has_new_cell || !touched.removed.empty()) bytes += own.key().size();
   }
   const size_t limit = context_.command_bytes_max;
   is_overfull_ = bytes > limit;
@@ -403,9 +452,10 @@ void Transaction::CheckSize() {
 }
 
 void Transaction::Remove(std::string_view row_key, const CellId& id) {
-  Touched& touched = Load(row_key);
+  TouchedRow& touched = Load(row_key);
   ORRERY_CHECK(!touched.attached);
   if (!touched.Modify().Erase(id)) return;
+  touched.is_lent = false;
   // A cell that this event itself has added exists nowhere else, so the event need not remove it.
   if (id.dot == context_.dot) return;
   touched.removed.push_back(id);
@@ -413,7 +463,7 @@ void Transaction::Remove(std::string_view row_key, const CellId& id) {
 }
 
 void Transaction::Clear(std::string_view row_key) {
-  Touched& touched = Load(row_key);
+  TouchedRow& touched = Load(row_key);
   ORRERY_CHECK(!touched.attached);
   for (const Cell& cell : touched.row().cells) {
     if (cell.id().dot != context_.dot) touched.removed.push_back(cell.id());
@@ -421,6 +471,7 @@ void Transaction::Clear(std::string_view row_key) {
   has_changes_ = has_changes_ || !touched.removed.empty();
   touched.now.cells.clear();
   touched.differs = true;
+  touched.is_lent = false;
   CountChange(row_key, 0);
 }
 
@@ -440,6 +491,11 @@ void Transaction::RemoveAllBut(std::string_view prefix, std::vector<std::string>
 
 // Changes scope.rows from the rows that are shown to those that are stored.
 void Transaction::AddScope(causality::ScopeRemoval scope) {
+  if (shelf_ != nullptr && !ORRERY_MUTATION("scopes-miss-shelved-rows")) {
+    for (size_t i = shelf_->LowerBound(scope.prefix); i < shelf_->size() && scope.Spans(shelf_->KeyAt(i));
+         ++i)
+      Load(shelf_->KeyAt(i));
+  }
   for (auto it = touched_.lower_bound(scope.prefix); it != touched_.end() && scope.Spans(it->first); ++it) {
     if (it->second.attached || !scope.Contains(it->first)) continue;
     if (!scope.end.empty())
@@ -500,11 +556,12 @@ void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* row
   event->scopes.reserve(scopes_.size());
   for (; !scopes_.empty(); MayTakeBreak()) event->scopes.push_back(scopes_.TakeFirst());
   const size_t batch_size = sink != nullptr ? sink->batch_size() : SIZE_MAX;
-  event->changes.reserve(std::min(touched_.size(), batch_size));
-  rows->reserve(std::min(touched_.size(), batch_size));
+  const size_t count_max = std::min(touched_.size() + (shelf_ ? shelf_->size() : 0), batch_size);
+  event->changes.reserve(count_max);
+  rows->reserve(count_max);
   size_t count = 0;
   // The changes of a large event reuse the memory of the entries before them.
-  for (; !touched_.empty(); Forget(touched_.begin())) {
+  for (; BringFirstRow(); Forget(touched_.begin())) {
     MayTakeBreak();
     auto& [row_key, touched] = *touched_.begin();
     if (!touched.differs) continue;
@@ -517,12 +574,12 @@ void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* row
   }
   event->changes.resize(count);
   rows->resize(count);
-  ForgetPeeked();
+  ForgetTouched();
   has_changes_ = false;
 }
 
 // Returns false if the row ends as it began. *touched gets the old memory of *change and *update.
-bool Transaction::TakeChange(std::string_view row_key, Touched* touched, causality::RowChange* change,
+bool Transaction::TakeChange(std::string_view row_key, TouchedRow* touched, causality::RowChange* change,
                              RowUpdate* update) const {
   CountBytes(row_key.size() + touched->now.PayloadBytes());
   touched->now.CopyCellsOf(context_.dot, &change->added);

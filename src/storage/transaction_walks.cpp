@@ -7,6 +7,7 @@
 #include "orrery/storage/slot_row_key.h"
 #include "orrery/storage/transaction.h"
 #include "storage/rows/attached_rows.h"
+#include "storage/rows/shelf.h"
 
 namespace orrery::storage {
 
@@ -64,8 +65,7 @@ void Transaction::Walk(std::string_view prefix, std::string_view from, const OnR
   const auto cursor =
       ScanRows(*store_, context_.observer, context_.slot, SlotRowKey(context_.slot, prefix).view(),
                SlotRowKey(context_.slot, first_stored).view());
-  auto own = touched_.lower_bound(std::max(prefix, from));
-  const auto own_valid = [&] { return own != touched_.end() && own->first.starts_with(prefix); };
+  OwnRowCursor own = OwnRows(prefix, from);
   const auto on_stored = [&](std::string_view row_key, std::string_view bytes) {
     return (meets_scope && IsInScope(row_key)) || on_bytes(row_key, bytes);
   };
@@ -75,14 +75,14 @@ void Transaction::Walk(std::string_view prefix, std::string_view from, const OnR
     if (!status_.ok()) break;
     const bool has_stored = cursor->Valid();
     const std::string_view stored = has_stored ? cursor->key().substr(kSlotPrefixBytes) : std::string_view();
-    if (own_valid() && (!has_stored || own->first <= stored)) {
-      if (has_stored && own->first == stored) cursor->Next();
-      const auto current = own++;
-      const Row& row = current->second.row();
-      CountBytes(current->first.size() + row.PayloadBytes());
-      goes_on = row.empty() || on_row(current->first, row);
+    if (own.Valid() && (!has_stored || own.key() <= stored)) {
+      if (has_stored && own.key() == stored) cursor->Next();
+      const Row& row = own.touched().row();
+      CountBytes(own.key().size() + row.PayloadBytes());
+      goes_on = row.empty() || on_row(own.key(), row);
+      own.Next();
     } else if (has_stored) {
-      goes_on = WalkStored(cursor.get(), own_valid() ? own->first : std::string_view(), on_stored);
+      goes_on = WalkStored(cursor.get(), own.Valid() ? own.key() : std::string_view(), on_stored);
     } else {
       if (!cursor->status().ok()) status_ = cursor->status();
       goes_on = false;

@@ -167,8 +167,9 @@ Options DrawOptions(uint64_t seed) {
   shard.anti_entropy_interval_us = 500'000 + random.Below(3'000'000);
   if (random.Below(4) == 0) shard.hint_bytes_max = 100 + random.Below(1'000);
   if (random.Below(4) == 0) shard.max_clock_ahead_ms = 3'000;
-  // Small backlogs make merges common. Large ones leave the work to the stream of events.
   shard.deep_trim_min = options.seed % 4 == 0 ? storage::kUsualDeepTrimMin : 1;
+  if (seed % 7 < 5) shard.unshelved_rows = static_cast<uint16_t>(seed % 7);
+  // Small backlogs make merges common. Large ones leave the work to the stream of events.
   shard.backlog_bytes_max = random.Below(2) == 0 ? 200 + random.Below(2'000) : 64 << 20;
   shard.merge_part_bytes = random.Below(2) == 0 ? 1 + random.Below(200) : 256 << 10;
   options.heeds_broken_links = seed % 19 < 12;

@@ -82,6 +82,7 @@ std::optional<Event> TestSlot::Run(const Command& command) {
                                              .wanted_key_events = wanted_key_events_,
                                              .feature_level = feature_level_,
                                              .is_only_copy = is_only_copy_,
+                                             .unshelved_rows = unshelved_rows_,
                                              .chunk_sizes = &chunk_sizes_,
                                              .command_bytes_max = command_bytes_max_});
   command(transaction);

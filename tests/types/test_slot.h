@@ -67,6 +67,8 @@ class TestSlot {
   void set_is_only_copy(bool is_only_copy) { is_only_copy_ = is_only_copy; }
   void set_chunk_sizes(const storage::ChunkSizes& sizes) { chunk_sizes_ = sizes; }
   void set_command_bytes_max(size_t bytes) { command_bytes_max_ = bytes; }
+  /// The default is 0, so that small commands shelve their rows, too.
+  void set_unshelved_rows(uint16_t rows) { unshelved_rows_ = rows; }
   /// The key events of the latest Run.
   const std::vector<storage::KeyEvent>& key_events() const { return key_events_; }
   /// Called inside Apply, too.
@@ -102,6 +104,7 @@ class TestSlot {
   uint32_t feature_level_ = kCurrentFeatureLevel;
   std::vector<storage::KeyEvent> key_events_;
   storage::ChunkSizes chunk_sizes_;
+  uint16_t unshelved_rows_ = 0;
   bool is_only_copy_ = false;
   bool has_found_damage_ = false;
 };

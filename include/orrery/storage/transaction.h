@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -22,15 +21,19 @@
 #include "orrery/storage/row_store.h"
 #include "orrery/storage/scope_set.h"
 #include "orrery/storage/stored_row.h"
+#include "orrery/storage/touched_row.h"
 
 namespace orrery::storage {
 
 class AttachedRows;
 class CheckedCursor;
+class OwnRowCursor;
 class RowObserver;
+class Shelf;
 class StagedChanges;
 
 inline constexpr uint16_t kUsualDeepTrimMin = 128;
+inline constexpr uint16_t kUsualUnshelvedRows = 128;
 /// The message of the refusal in Transaction::status, if it is_overfull.
 inline constexpr char kOverfull[] = "too many changes";
 
@@ -113,6 +116,8 @@ class Transaction {
     bool expects_changes = true;
     /// A trim that removes fewer elements always names them.
     uint16_t deep_trim_min = kUsualDeepTrimMin;
+    /// A command that has touched more rows puts those that it leaves behind on a Shelf.
+    uint16_t unshelved_rows = kUsualUnshelvedRows;
     /// If given, any function that reads or changes rows may take a break.
     Breaks* breaks = nullptr;
     const ChunkSizes* chunk_sizes = &kUsualChunkSizes;
@@ -194,7 +199,9 @@ class Transaction {
   /// Whether the row shows a value. It usually copies nothing.
   bool HasValue(std::string_view row_key);
   /// Whether the command sees just what the store has.
-  bool is_untouched() const { return touched_.empty() && scopes_.empty() && attached_ == nullptr; }
+  bool is_untouched() const {
+    return touched_.empty() && shelf_ == nullptr && scopes_.empty() && attached_ == nullptr;
+  }
   /// Lets later calls skip reading this row. REQUIRES: it does not exist, or this command has touched it.
   void NoteAbsent(std::string_view row_key);
   /// Calls visit for each row whose key begins with prefix, in order, until it returns false. Begins
@@ -222,7 +229,8 @@ class Transaction {
   void ScanChunks(std::string_view prefix, std::string_view from, const ChunkVisitor& visit);
   /// Calls visit for each row whose key begins with prefix and that this command has touched or attached, in
   /// order. All functions but Peek and the scans touch a row. stood: the row showed a value before this
-  /// command, and no scope of this command removes it. `now` is valid only during the call.
+  /// command, and no scope of this command removes it. `now` is valid only during the call, and row_key
+  /// until the next read or change of a row.
   using OwnVisitor = std::function<void(std::string_view row_key, bool stood, const causality::Row& now)>;
   void VisitOwn(std::string_view prefix, const OwnVisitor& visit) const;
   /// Whether a scope of this command removes everything that the store has under the prefix.
@@ -330,24 +338,17 @@ class Transaction {
  private:
   static inline const causality::Row kNoRow;
 
-  struct Touched {
-    StoredRow before;
-    causality::Row now;  // as the command sees it; used only if `differs`
-    bool differs = false;
-    std::vector<causality::CellId> removed;  // cells that existed before this command
-    bool attached = false;
-    bool stood = false;  // see VisitOwn
-    const causality::Row& row() const { return differs ? now : before.row; }
-    causality::Row& Modify();
-  };
-  using TouchedRows = std::map<std::string, Touched, std::less<>>;
-
   /// Entries that earlier transactions of this thread have left, with the memory of their keys and rows.
   static std::vector<TouchedRows::node_type>& SpareEntries();
   /// Makes `peeked_` an entry for this key. Its `before` is unspecified.
-  Touched& BeginPeeked(std::string_view row_key);
+  TouchedRow& BeginPeeked(std::string_view row_key);
   void ReadPeeked(std::string_view row_key);
-  Touched& TouchPeeked(TouchedRows::const_iterator next);
+  TouchedRow& TouchPeeked(TouchedRows::const_iterator next);
+  void MayShelve(TouchedRows::const_iterator left, std::string_view next_key);
+  TouchedRow* Unshelve(std::string_view row_key, TouchedRows::const_iterator next);
+  TouchedRow& Unshelve(size_t index, TouchedRows::const_iterator next);
+  bool BringFirstRow();
+  OwnRowCursor OwnRows(std::string_view prefix = {}, std::string_view from = {}) const;
   void Recycle(TouchedRows::node_type entry);
   void Forget(TouchedRows::const_iterator row);
   TouchedRows::iterator LowerBound(std::string_view row_key);
@@ -368,8 +369,9 @@ class Transaction {
   bool Decode(std::string_view bytes, causality::Row* row);
 
   enum class IfAbsent : uint8_t { kTouch, kReturnNull };
-  Touched* Find(std::string_view row_key, IfAbsent if_absent);
-  Touched& Load(std::string_view row_key) { return *Find(row_key, IfAbsent::kTouch); }
+  TouchedRow* Find(std::string_view row_key, IfAbsent if_absent);
+  static const causality::Row& Lend(TouchedRow* touched);
+  TouchedRow& Load(std::string_view row_key) { return *Find(row_key, IfAbsent::kTouch); }
   void AddScope(causality::ScopeRemoval scope);
   std::optional<std::string_view> FindAttached(std::string_view row_key) const;
   std::span<const EncodedRows::KeyAndRow> AttachedUnder(std::string_view prefix) const;
@@ -385,7 +387,7 @@ class Transaction {
   void NoteCollection(std::string_view row_key);
   bool SlowsDownReads() const;
   void Stage();
-  bool TakeChange(std::string_view row_key, Touched* touched, causality::RowChange* change,
+  bool TakeChange(std::string_view row_key, TouchedRow* touched, causality::RowChange* change,
                   RowUpdate* update) const;
 
   const RowStore& stored_;
@@ -399,10 +401,11 @@ class Transaction {
   Context context_;
   TouchedRows touched_;
   // A command usually reads, clears and writes one row in succession. Null after entries were erased.
-  std::pair<const std::string, Touched>* last_loaded_ = nullptr;
+  std::pair<const std::string, TouchedRow>* last_loaded_ = nullptr;
   std::optional<TouchedRows::iterator> newest_;  // the entry that TouchPeeked added last; none after erasures
   // The last row that was read and is not touched. A change of it need not read it again.
   TouchedRows::node_type peeked_;
+  std::unique_ptr<Shelf> shelf_;            // null if no row was shelved
   std::unique_ptr<AttachedRows> attached_;  // null if there are none
   ScopeSet scopes_;
   size_t bytes_until_check_ = context_.command_bytes_max;

@@ -55,6 +55,7 @@ struct ShardOptions {
   PieceSizes pieces;
   storage::ChunkSizes chunks;
   uint16_t deep_trim_min = storage::kUsualDeepTrimMin;
+  uint16_t unshelved_rows = storage::kUsualUnshelvedRows;
   size_t rows_between_breaks = 2048;    ///< of a long command
   size_t paused_bytes_max = 256 << 20;  ///< for all paused commands but the largest
   uint64_t rest_us_min = 0;  ///< after a step of long work; for simulations, whose steps take no time

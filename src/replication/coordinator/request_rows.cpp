@@ -20,6 +20,7 @@ storage::Transaction::Context NextEventIn(const ShardContext& context, const Slo
   next.feature_level = context.view->feature_level;
   next.chunk_sizes = &context.options.chunks;
   next.deep_trim_min = context.options.deep_trim_min;
+  next.unshelved_rows = context.options.unshelved_rows;
   next.command_bytes_max = context.options.event_bytes_max;
   return next;
 }

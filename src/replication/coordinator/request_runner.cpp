@@ -190,7 +190,7 @@ bool RequestRunner::MayReadManyRows(const CoordinatedSlot& slot, const Request& 
 
 void RequestRunner::RunBody(Execution* execution, storage::Transaction* transaction) {
   EventPacker packer = MakePacker();
-  execution->pending->request.step ? ExecuteStep(execution, std::move(*transaction))
+  execution->pending->request.step ? ExecuteStep(execution, std::move(*transaction), &packer)
                                    : ExecuteCommand(execution, transaction, &packer);
   PackIfLarge(execution, &packer);
 }
@@ -262,9 +262,9 @@ std::string RequestRunner::DryRun(const CoordinatedSlot& slot, const Request& re
 
 // ---- steps of transactions ----
 
-void RequestRunner::ExecuteStep(Execution* execution, storage::Transaction&& fresh) {
+void RequestRunner::ExecuteStep(Execution* execution, storage::Transaction&& fresh, EventPacker* packer) {
   const Request& request = execution->pending->request;
-  SlotHolds::Effect effect = holds_.Run(request, std::move(fresh));
+  SlotHolds::Effect effect = holds_.Run(request, std::move(fresh), packer);
   execution->brings_late_part = effect.brings_late_part;
   // These replies let recovery deliver a record's parts, or remove the record. If we had the only copy and
   // then lost it, half a transaction would remain.

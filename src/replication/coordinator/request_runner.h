@@ -87,7 +87,7 @@ class RequestRunner final : private storage::FoldRule, private storage::ExpiryWi
   bool MayTakeLong(const CoordinatedSlot& slot, const Request& request) const;
   void RunBody(Execution* execution, storage::Transaction* transaction);
   void ExecuteCommand(Execution* execution, storage::Transaction* transaction, EventPacker* packer);
-  void ExecuteStep(Execution* execution, storage::Transaction&& fresh);
+  void ExecuteStep(Execution* execution, storage::Transaction&& fresh, EventPacker* packer);
   bool Conclude(Execution* execution);
   bool AdoptPart(const CoordinatedSlot& slot, std::string_view bytes);
   void Fail(Execution* execution, const Status& status);

@@ -16,9 +16,10 @@ SlotHolds::Effect OnlyVerdict(StepReply::Verdict verdict) {
   return {.reply = {verdict}};
 }
 
-SlotHolds::Effect EffectOf(storage::Transaction* transaction, std::string body = {}) {
+SlotHolds::Effect EffectOf(storage::Transaction* transaction, std::string body = {},
+                           storage::ChangeSink* sink = nullptr) {
   SlotHolds::Effect effect{.reply = {.body = std::move(body)}};
-  if (transaction->changed()) effect.event = transaction->TakeEvent(&effect.rows);
+  if (transaction->changed()) transaction->TakeEvent(&effect.event.emplace(), &effect.rows, sink);
   effect.status = transaction->status();
   effect.key_events = std::move(transaction->key_events());
   return effect;
@@ -105,7 +106,8 @@ void SlotHolds::OnArrived(const Request& request) {
   holds_.Find(request.slot)->is_given_up = !ORRERY_MUTATION("steps-run-after-their-release");
 }
 
-SlotHolds::Effect SlotHolds::Run(const Request& request, storage::Transaction&& fresh) {
+SlotHolds::Effect SlotHolds::Run(const Request& request, storage::Transaction&& fresh,
+                                 storage::ChangeSink* sink) {
   const Step& step = *request.step;
   if (step.kind == Step::Kind::kReadRecords) {
     return EffectOf(&fresh, causality::EncodeRow(fresh.Get(storage::kCommitRecordsRow)));
@@ -119,13 +121,13 @@ SlotHolds::Effect SlotHolds::Run(const Request& request, storage::Transaction&& 
     hold = holds_.Emplace(request.slot, std::move(fresh), step.attempt, token, clock);
   }
   if (step.kind == Step::Kind::kApply) return Apply(request, hold);
-  if (hold != nullptr && hold->attempt == step.attempt) return RunAsHolder(request, hold);
+  if (hold != nullptr && hold->attempt == step.attempt) return RunAsHolder(request, hold, sink);
   if (!step.takes_hold()) return OnlyVerdict(StepReply::Verdict::kLost);
   ORRERY_MARK("transaction yields to an older one");
   return OnlyVerdict(StepReply::Verdict::kYield);
 }
 
-SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold) {
+SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold, storage::ChangeSink* sink) {
   const Step& step = *request.step;
   hold->via = request.entry;
   // A step that comes again after a broken link may belong to an attempt that has long ended.
@@ -162,7 +164,7 @@ SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold) {
     return effect;
   }
   if (step.kind == Step::Kind::kAddPiece) return AddPiece(request, hold);
-  return step.kind == Step::Kind::kCommit ? Commit(request, hold) : RunCommand(request, hold);
+  return step.kind == Step::Kind::kCommit ? Commit(request, hold, sink) : RunCommand(request, hold);
 }
 
 SlotHolds::Effect SlotHolds::RunCommand(const Request& request, Hold* hold) {
@@ -209,14 +211,14 @@ SlotHolds::Effect SlotHolds::AddPiece(const Request& request, Hold* hold) {
   return {.reply = {.token = hold->token}, .status = hold->changes.status()};
 }
 
-SlotHolds::Effect SlotHolds::Commit(const Request& request, Hold* hold) {
+SlotHolds::Effect SlotHolds::Commit(const Request& request, Hold* hold, storage::ChangeSink* sink) {
   const std::string_view record = PayloadOf(request);
   if (!record.empty() && !ORRERY_MUTATION("commit-without-a-record")) {
     hold->changes.AddValue(storage::kCommitRecordsRow, std::string(record));
   }
   PieceEncoder<causality::kDotBytesMax> dot;
   causality::Encode(hold->changes.context().dot, &dot);
-  Effect effect = EffectOf(&hold->changes, std::string(dot.bytes()));
+  Effect effect = EffectOf(&hold->changes, std::string(dot.bytes()), sink);
   holds_.Erase(request.slot);
   return effect;
 }

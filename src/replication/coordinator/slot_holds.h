@@ -54,8 +54,9 @@ class SlotHolds {
   /// Roughly the size of the hold's changes.
   size_t BytesOf(SlotId slot) const;
 
-  /// fresh: a new transaction for the slot's next event. REQUIRES: request.step, and !MustWait(request).
-  Effect Run(const Request& request, storage::Transaction&& fresh);
+  /// fresh: a new transaction for the slot's next event. sink: gets most changes of a large commit.
+  /// REQUIRES: request.step, and !MustWait(request).
+  Effect Run(const Request& request, storage::Transaction&& fresh, storage::ChangeSink* sink);
 
   /// Call this before a step waits in line. After a release, the holder's earlier steps need not run.
   void OnArrived(const Request& request);
@@ -87,11 +88,11 @@ class SlotHolds {
   static bool IsPartOf(const Hold& hold, const Request& request);
   static void ShortenLease(Hold* hold);
   bool IsCurrent(SlotId slot, const Hold& hold) const;
-  Effect RunAsHolder(const Request& request, Hold* hold);
+  Effect RunAsHolder(const Request& request, Hold* hold, storage::ChangeSink* sink);
   Effect RunCommand(const Request& request, Hold* hold);
   void Prepare(Hold* hold, Effect* effect) const;
   static Effect AddPiece(const Request& request, Hold* hold);
-  Effect Commit(const Request& request, Hold* hold);
+  Effect Commit(const Request& request, Hold* hold, storage::ChangeSink* sink);
   Effect Apply(const Request& request, Hold* hold);
 
   ShardContext& context_;
