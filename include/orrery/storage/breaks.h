@@ -16,7 +16,12 @@ class Breaks {
   virtual ~Breaks() = default;
 
   /// Returns whether a break is due. Never, unless the running command can pause.
-  bool CountRow() { return rows_left_ == 0 || --rows_left_ == 0; }
+  bool CountRow() {
+    ++rows_counted_;
+    return rows_left_ == 0 || --rows_left_ == 0;
+  }
+  /// Of all commands so far.
+  size_t rows_counted() const { return rows_counted_; }
   /// A large row takes as long as many usual ones. This only brings the next break nearer.
   void CountBytes(size_t bytes) {
     rows_left_ -= std::min(rows_left_, bytes / kBytesPerRow);
@@ -51,6 +56,9 @@ class Breaks {
   static constexpr size_t kRowsPerLookup = 4;
   size_t rows_left_ = kNever;
   size_t bytes_ = 0;
+
+ private:
+  size_t rows_counted_ = 0;
 };
 
 }  // namespace orrery::storage

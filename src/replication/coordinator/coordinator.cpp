@@ -59,8 +59,7 @@ void Coordinator::BeginTurn() {
 void Coordinator::BeforeCommit() {
   BeginTurn();
   guesser_.Run();
-  heavy_.BeginTurn();
-  while (const auto id = heavy_.TakeNext()) Visit(&At(*id));
+  VisitPutOff();
   EnqueueArrived();
   // By index, because running a command may add slots.
   for (size_t i = 0; i < to_visit_.size(); ++i) {
@@ -72,10 +71,20 @@ void Coordinator::BeforeCommit() {
   if (MayResume() && context_.TryLongStep())
     Resume(runner_.long_commands().NextPaused(), LongCommands::Until::kNextBreak);
   for (const SlotId id : share_.EndTurn()) to_visit_.Insert(id);
+  heavy_reads_.RenewShare();  // for the reads whose probes are answered before the next call
   reads_.SendTurnProbes();
   turn_begun_ = false;
   ++turn_.number;
   while (!redirected_.empty()) PassOn(redirected_.pop_front());
+}
+
+void Coordinator::VisitPutOff() {
+  heavy_.BeginTurn();
+  while (const auto id = heavy_.TakeNext()) Visit(&At(*id));
+  if (!heavy_reads_.has_put_off()) return;
+  heavy_reads_.RenewShare();
+  while (const auto id = heavy_reads_.TakeNext()) Visit(&At(*id));
+  if (!ORRERY_MUTATION("new-reads-wait-for-heavy-ones")) heavy_reads_.RenewShare();
 }
 
 void Coordinator::Visit(CoordinatedSlot* slot) {
@@ -185,7 +194,8 @@ void Coordinator::Enqueue(PendingPtr pending) {
     // Skip the queue and run the command while its slot is in the cache.
     if (!blocked_.empty() || !request.place.empty()) to_visit_.Insert(id);
     if (TryHandOver(&slot, &pending)) return UpdateBusy(slot);
-    if (!share_.IsUsedUp(id) && !heavy_.MustWait(request) && CanRun(&slot, *pending)) {
+    const bool must_wait = share_.IsUsedUp(id) || heavy_.MustWait(request) || heavy_reads_.MustWait(request);
+    if (!must_wait && CanRun(&slot, *pending)) {
       Run(&slot, std::move(pending), Apply::kInBatch);
       if (!slot.has_unapplied) UpdateBusy(slot);
       return;
@@ -222,14 +232,25 @@ bool Coordinator::CanRun(CoordinatedSlot* slot, const PendingRequest& pending) {
          reads_.Check(slot, pending) && !context_.feed->IsBackedUp();
 }
 
+// request: the first in its slot's queue.
+bool Coordinator::TryPutOff(const Request& request) {
+  if (heavy_.MustWait(request)) {
+    ORRERY_MARK("heavy command put off");
+    heavy_.PutOff(request);
+    return true;
+  }
+  if (!heavy_reads_.MustWait(request)) return false;
+  ORRERY_MARK("heavy read put off");
+  heavy_reads_.PutOff(request.slot);
+  return true;
+}
+
 // A blocking request cannot be handed over, but the commands of other connections need not wait for it.
 void Coordinator::RunQueue(CoordinatedSlot* slot) {
   PendingQueue passed;
   while (!slot->queue.empty() && !share_.IsUsedUp(slot->id)) {
     const bool has_waited_long = turn_.monotonic_us > slot->queue.front().begun_us + Patience::kLongWorkUs;
-    if (heavy_.MustWait(slot->queue.front().request)) {
-      ORRERY_MARK("heavy command put off");
-      heavy_.PutOff(slot->queue.front().request);
+    if (TryPutOff(slot->queue.front().request)) {
       has_long_queue_ = has_long_queue_ || has_waited_long;
       break;
     }
@@ -286,7 +307,7 @@ void Coordinator::Run(CoordinatedSlot* slot, PendingPtr pending, Apply apply) {
     return;
   }
   Execution& execution = *batch_[batch_size_];
-  if (execution.has_event) heavy_.OnEvent(execution, &request);
+  execution.has_event ? heavy_.OnEvent(execution, &request) : heavy_reads_.OnRead(execution);
   if (!parked_.empty() && !holds().IsHeld(slot->id)) Unpark(slot->id);
   const bool may_wait = apply == Apply::kInBatch && execution.has_event && !slot->participants.we_replace &&
                         execution.step_bytes < WorkMeter::kLongStepBytes;

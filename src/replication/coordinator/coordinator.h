@@ -18,6 +18,7 @@
 #include "replication/coordinator/coordinated_slot.h"
 #include "replication/coordinator/guesser.h"
 #include "replication/coordinator/heavy_commands.h"
+#include "replication/coordinator/heavy_reads.h"
 #include "replication/coordinator/read_quorum.h"
 #include "replication/coordinator/replicator.h"
 #include "replication/coordinator/request_runner.h"
@@ -144,7 +145,8 @@ class Coordinator final {
   const std::string& disk_error() const { return disk_error_; }
   bool has_work() const {
     return !to_visit_.empty() || completions_.has_finished() || !arrived_.empty() || guesser_.has_work() ||
-           share_.has_work() || ((MayResume() || heavy_.has_put_off()) && !context_.rests.is_resting());
+           share_.has_work() || heavy_reads_.has_put_off() ||
+           ((MayResume() || heavy_.has_put_off()) && !context_.rests.is_resting());
   }
 
  private:
@@ -167,10 +169,12 @@ class Coordinator final {
   // The queue. A function that takes a PendingPtr* may take the request away.
   void BeginTurn();
   void Visit(CoordinatedSlot* slot);
+  void VisitPutOff();
   void EnqueueArrived();
   void Enqueue(PendingPtr pending);
   bool Admit(const CoordinatedSlot& slot, PendingPtr* pending);
   bool CanRun(CoordinatedSlot* slot, const PendingRequest& pending);
+  bool TryPutOff(const Request& request);
   void RunQueue(CoordinatedSlot* slot);
   void RunAnswered(CoordinatedSlot* slot);
   void Run(CoordinatedSlot* slot, PendingPtr pending, Apply apply);
@@ -233,6 +237,7 @@ class Coordinator final {
   Guesser guesser_{&context_, &loader_};
   TurnShare share_{&context_.options};
   HeavyCommands heavy_{&context_};
+  HeavyReads heavy_reads_{&context_.options};
   BlockedRequests blocked_;
   std::map<SlotId, PendingQueue> parked_;   ///< until the hold on their slot ends
   SlotMap<storage::Transaction> in_place_;  ///< the changes of the transaction that runs in place

@@ -151,11 +151,13 @@ bool RequestRunner::Execute(CoordinatedSlot* slot, PendingPtr pending, Execution
   execution->pending = std::move(pending);
   storage::Transaction transaction = Begin(*slot, request.traits.writes || request.step);
   if (request.instant.ms != 0) transaction.SetTime(request.instant.ms);
+  const size_t rows_before = long_commands_.rows_counted();
   if (!MayTakeLong(*slot, request)) {
     context_.work.RunStep(execution->step_bytes, [&] { RunBody(execution, &transaction); });
   } else if (!long_commands_.Start(result, std::move(transaction))) {
     return false;
   }
+  execution->rows_read = long_commands_.rows_counted() - rows_before;
   return Conclude(execution);
 }
 
@@ -245,7 +247,7 @@ bool RequestRunner::Conclude(Execution* execution) {
   execution->shown_steps = EventWork{request.args.size(), request_bytes}.steps();
   if (request_bytes > kKeptRequestBytes) {
     const Arguments all = std::exchange(request.args, {});
-    if (!request.step) request.args.Append(all[0]);  // for HeavyCommands
+    if (!request.step || request.step->takes_hold()) request.args.Append(all[0]);  // for the shares of a turn
     request.attachments.Clear();
   }
   return true;

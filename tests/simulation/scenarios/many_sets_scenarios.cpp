@@ -22,6 +22,7 @@ class ManySetsScenario : public LongWorkScenario {
     options.atomic_commands = commands::AtomicCommands::kAll;
     options.shard.slices = {.unsliced_max = 20, .slice = 10, .bulk_min = 4};
     options.shard.rows_between_breaks = 1000;
+    options.shard.read_share_rows = 2 * kMembers;
     options.shard.rest_us_min = 5000;
     options.shard.part_bytes_at_once = 1000;
     return options;
@@ -150,6 +151,43 @@ TEST_F(ManySetsScenario, OtherCommandsOvertakeTheHeavyOnes) {
   EXPECT_GT(std::ranges::count(pops, false, &Call::succeeded), 16);
   for (const Call* pop : pops) EXPECT_TRUE(Await(pop).starts_with("*14"));
   EXPECT_LE(most_rows_per_turn_, kRowsPerTurnMax);
+}
+
+// Regression: one turn could read a million rows, if no slot had enough for a break.
+TEST_F(ManySetsScenario, UnionOfManySlotsTakesManyTurns) {
+  FillAllSlots();
+  size_t held = 0, most_per_turn = 0;
+  cluster().node(home(0)).machine().loop(0).OnTurnEnd([&] {
+    const size_t before = std::exchange(held, ShardOf(home(0)).held_slots());
+    most_per_turn = std::max(most_per_turn, held - std::min(held, before));
+  });
+  Command command = {"SUNION"};
+  command.insert(command.end(), keys_.begin(), keys_.end());
+  EXPECT_TRUE(Await(Send(home(0), command)).starts_with("*15"));
+  EXPECT_GT(most_per_turn, 0U);
+  EXPECT_LE(most_per_turn, 6U) << "three shares of two reads";
+}
+
+TEST_F(ManySetsScenario, NewReadOvertakesThoseThatWerePutOff) {
+  FillAllSlots();
+  std::erase_if(keys_, [this](const std::string& key) {
+    return cluster().IndexOf(cluster().Homes(SlotOf(key))[0]) != home(0);
+  });
+  std::ranges::sort(keys_, {}, [](const std::string& key) { return SlotOf(key); });
+  std::vector<std::string> answered;
+  const auto read = [&](const std::string& key) {
+    replication::Request request({.read_quorum = 1}, SlotOf(key));
+    request.traits.reads = true;
+    request.args = replication::Arguments{"SMEMBERS", key};
+    ShardOf(home(0)).router().Submit(
+        std::move(request), [&answered, key](const replication::Response&) { answered.push_back(key); });
+  };
+  std::for_each(keys_.begin(), keys_.end() - 1, read);
+  cluster().node(home(0)).machine().loop(0).OnTurnEnd([&, has_read = false]() mutable {
+    if (!answered.empty() && !std::exchange(has_read, true)) read(keys_.back());
+  });
+  RunUntil([&] { return answered.size() == keys_.size(); });
+  EXPECT_LT(std::ranges::find(answered, keys_.back()) - answered.begin(), std::ssize(keys_) / 2);
 }
 
 TEST_F(ManySetsScenario, ShareGrowsWithTheLightEvents) {
