@@ -15,6 +15,13 @@ SharedStringsPtr ShareStrings(std::vector<std::string_view> strings, BytesOwner 
   return std::make_shared<const SharedStrings>(SharedStrings{std::move(strings), bytes, std::move(owner)});
 }
 
+SharedStringsPtr ShareCopyOf(std::span<const std::string_view> strings) {
+  const auto copy = std::make_shared<const PackedStrings>(strings);
+  std::vector<std::string_view> views(strings.size());
+  for (size_t i = 0; i < views.size(); ++i) views[i] = (*copy)[i];
+  return ShareStrings(std::move(views), copy);
+}
+
 PackedStrings::PackedStrings(const PackedStrings& other) {
   if (other.borrowed_ != nullptr) {
     Assign(other.borrowed_->strings, other.borrowed_);

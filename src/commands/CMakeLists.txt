@@ -35,7 +35,7 @@ orrery_module(commands
     across_slots/dispatcher.cpp across_slots/export_commands.cpp across_slots/first_of_operation.cpp across_slots/gather_operation.cpp
     across_slots/gather_sources.cpp
     across_slots/internal_requests.cpp across_slots/keyspace_commands.cpp across_slots/fetching_operation.cpp
-    across_slots/part_window.cpp across_slots/partial_write.cpp
+    across_slots/part_window.cpp across_slots/partial_write.cpp across_slots/parts_operation.cpp
     across_slots/random_key_operation.cpp across_slots/request_builder.cpp across_slots/scan_operation.cpp
     across_slots/slot_fan_operation.cpp across_slots/slot_split.cpp
     across_slots/source_plan.cpp across_slots/sort_operation.cpp

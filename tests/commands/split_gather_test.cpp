@@ -33,6 +33,8 @@ TEST(SplitTest, ACommandWithManyKeysSendsAFewAtATime) {
     pairs.insert(pairs.end(), {keys.back(), std::to_string(i)});
     values += "$4\r\n" + pairs.back() + "\r\n";
   }
+  EXPECT_EQ(cluster.Run(Call("MSETNX", pairs)), ":1\r\n");
+  EXPECT_EQ(cluster.Run(Call("MGET", keys)), values);
   EXPECT_EQ(cluster.Run(Call("MSET", pairs)), "+OK\r\n");
   EXPECT_EQ(cluster.Run(Call("MGET", keys)), values);
   EXPECT_EQ(cluster.Run(Call("DEL", keys)), ":3000\r\n");
@@ -40,6 +42,17 @@ TEST(SplitTest, ACommandWithManyKeysSendsAFewAtATime) {
   // Otherwise the client's next command could overtake the last keys.
   EXPECT_TRUE(
       Dispatcher::RunsAlone(*CommandTable::Get().Find("DEL"), Call("DEL", keys), AtomicCommands::kNone));
+}
+
+TEST(SplitTest, ACommandWithLongValuesSendsAFewAtATime) {
+  FakeCluster cluster;
+  std::vector<std::string> pairs;
+  for (int i = 0; i < 8; ++i)
+    pairs.insert(pairs.end(), {std::to_string(i), std::string(size_t{3} << 19, 'v')});
+  EXPECT_EQ(cluster.Run(Call("MSET", pairs)), "+OK\r\n");
+  EXPECT_EQ(cluster.in_flight_max(), 3u);
+  EXPECT_TRUE(
+      Dispatcher::RunsAlone(*CommandTable::Get().Find("MSET"), Call("MSET", pairs), AtomicCommands::kNone));
 }
 
 // Each of the three phases takes several turns. The caller's arguments are gone by then.

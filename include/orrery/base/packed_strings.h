@@ -21,9 +21,11 @@ struct SharedStrings {
   BytesOwner owner;
 };
 using SharedStringsPtr = std::shared_ptr<const SharedStrings>;
+inline const SharedStringsPtr kNotShared;
 
 /// Views of the table stay valid.
 SharedStringsPtr ShareStrings(std::vector<std::string_view> strings, BytesOwner owner);
+SharedStringsPtr ShareCopyOf(std::span<const std::string_view> strings);
 
 /// A list of byte strings in a single allocation. The bytes fill it from the front, and the offsets of the
 /// strings' ends fill it from the back. Views stay valid until the list changes, even if it is moved.
@@ -32,7 +34,10 @@ SharedStringsPtr ShareStrings(std::vector<std::string_view> strings, BytesOwner 
 class PackedStrings {
  public:
   PackedStrings() = default;
-  explicit PackedStrings(std::span<const std::string_view> strings) { Assign(strings); }
+  explicit PackedStrings(std::span<const std::string_view> strings,
+                         const SharedStringsPtr& shared = nullptr) {
+    Assign(strings, shared);
+  }
   explicit PackedStrings(std::initializer_list<std::string_view> strings) { Assign(strings); }
   PackedStrings(const PackedStrings& other);
   PackedStrings(PackedStrings&& other) noexcept { Swap(other); }

@@ -103,6 +103,14 @@ struct Batch {
   std::optional<uint64_t> busy_threshold_ms = {};
 
   bool MayWrite() const { return std::ranges::any_of(statements, &Statement::MayWrite); }
+  bool HasScript() const {
+    return std::ranges::any_of(statements, [](const Statement& one) { return one.script.has_value(); });
+  }
+  size_t ArgumentBytes() const {
+    size_t bytes = 0;
+    for (const Statement& statement : statements) bytes += statement.args.bytes();
+    return bytes;
+  }
 };
 
 /// What scripts need from their node. One per loop.

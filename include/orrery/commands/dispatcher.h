@@ -79,7 +79,8 @@ class Dispatcher {
   void Block(const CommandSpec& spec, const SessionOptions& session, Args args,
              std::shared_ptr<BlockedCall> blocked, Done done);
   /// Like Dispatch, but a blocking command replies at once if it finds nothing, as inside MULTI.
-  void DispatchWithoutWaiting(const CommandSpec& spec, const SessionOptions& session, Args args, Done done);
+  void DispatchWithoutWaiting(const CommandSpec& spec, const SessionOptions& session, Args args, Done done,
+                              const SharedStringsPtr& shared = nullptr);
 
   /// Whether every call of the command may take several rounds. To keep a client's commands in order, the
   /// caller must not overlap such a command with any other from that client.

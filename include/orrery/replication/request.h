@@ -151,6 +151,12 @@ struct Response {
   uint64_t after = 0;
 };
 
+/// Whether a request has failed for a reason that would not stop a blind write.
+inline bool CannotBeRead(const Response& response) {
+  return response.outcome == Outcome::kClusterDown &&
+         (response.reply == kNoHomeInReach || response.reply == kTooFewNodesToRead);
+}
+
 /// The RESP error, with "-" and CRLF, for an outcome other than kReply. No other code turns outcomes into
 /// text.
 std::string ErrorText(const Response& response);

@@ -49,6 +49,8 @@ class TransactionBody {
   virtual bool NeedsOneInstant() const { return true; }
   /// Whether the body usually waits for nothing but its own requests.
   virtual bool MayRunInPlace() const { return false; }
+  /// Whether all its requests are blind writes, so that its holds need no read quorum.
+  virtual bool IsBlind() const { return false; }
   /// Whether the body waits for one reply after another, and may as well go on with a guess. The attempt ends
   /// without effect if a guess was wrong.
   virtual bool TakesGuesses() const { return false; }

@@ -44,8 +44,7 @@ void StartAcrossSlots(DispatchEnvironment* environment, const CommandCall& call,
       return std::make_shared<FirstOfOperation>(environment, session, std::move(done))
           ->Start(std::make_shared<PopCall>(spec, args));
     case RoutingPolicy::kAllOrNone:
-      return std::make_shared<SetAllOperation>(environment, session, std::move(done))
-          ->Start(spec, args, SplitBySlot(spec, args));
+      return std::make_shared<SetAllOperation>(environment, session, std::move(done))->Start(call);
     case RoutingPolicy::kGather:
       return std::make_shared<GatherOperation>(environment, session, std::move(done))
           ->Start(spec, args, SplitBySlot(spec, args));
@@ -83,7 +82,7 @@ bool Dispatcher::RunsAlone(const CommandSpec& spec, Args args, AtomicCommands se
   const bool may_take_rounds =
       spec.routing == RoutingPolicy::kGather || spec.routing == RoutingPolicy::kFirstOf ||
       spec.routing == RoutingPolicy::kPatterns || spec.routing == RoutingPolicy::kAllOrNone ||
-      IsAtomicAcrossSlots(spec, args, setting) || SplitOperation::MayTakeRounds(args);
+      IsAtomicAcrossSlots(spec, args, setting) || PartsOperation::MayTakeRounds(args);
   return may_take_rounds && !SlotOfAllKeys(spec, args);
 }
 
@@ -143,12 +142,12 @@ void Dispatcher::Block(const CommandSpec& spec, const SessionOptions& session, A
 }
 
 void Dispatcher::DispatchWithoutWaiting(const CommandSpec& spec, const SessionOptions& session, Args args,
-                                        Done done) {
+                                        Done done, const SharedStringsPtr& shared) {
   if (spec.routing == RoutingPolicy::kStreams) {
     return std::make_shared<StreamReadOperation>(&environment_, session, std::move(done))
         ->Start(spec, args, /*may_wait=*/false, nullptr);
   }
-  if (spec.routing != RoutingPolicy::kBlocking) return Dispatch(spec, session, args, std::move(done));
+  if (spec.routing != RoutingPolicy::kBlocking) return Dispatch(spec, session, args, std::move(done), shared);
   DispatchKeys(spec, session, args, std::move(done));
 }
 

@@ -29,7 +29,8 @@ class FetchingOperation : public Operation {
   /// If a fetch fails, this finishes the operation instead of calling `then`. It still waits for the fetches
   /// in flight, because a transaction must not go on while it has steps under way.
   void FetchAll(Fetches fetches);
-  virtual size_t FetchesAtOnce() const { return PartWindow::kPartsAtOnce; }
+  /// The replies may all arrive in one turn.
+  virtual size_t FetchesAtOnce() const { return 128; }
   /// The rows so far are dropped, so they no longer count toward the limit.
   void ForgetFetchedBytes() { fetched_bytes_ = 0; }
 

@@ -1,41 +1,46 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
-#include "commands/across_slots/operation.h"
-#include "commands/across_slots/slot_split.h"
+#include "commands/across_slots/parts_operation.h"
 
 namespace orrery::commands {
 
 /// MSETNX and MSETEX across slots: checks the condition in every slot, then writes without it. Atomic only as
 /// part of a transaction.
-class SetAllOperation final : public Operation {
+class SetAllOperation final : public PartsOperation {
  public:
-  using Operation::Operation;
-
-  void Start(const CommandSpec& spec, Args args, const std::vector<SlotPart>& parts);
+  using PartsOperation::PartsOperation;
 
  private:
-  using Requests = std::vector<replication::Request>;
+  enum class Phase : uint8_t { kCheck, kWrite };
 
-  /// These add the requests for one slot. pairs: its keys and values.
-  void PlanMSetNx(SlotId slot, Args pairs);
-  void PlanMSetEx(SlotId slot, Args pairs, Args options);
-  void PlanCheck(SlotId slot, Args pairs, Args options);
-  replication::Request ClientCommand(SlotId slot, Args args) const;
-  bool HasOutdatedNodes();
-
-  /// Collects the replies in replies_, and then calls `next`.
-  void RunRound(Requests requests, void (SetAllOperation::*next)());
+  void BeginParts() override;
+  bool NeedsArgumentsLater() const override { return true; }
+  /// Sends a request for each part, and collects the replies in replies_.
+  void BeginPhase(Phase phase);
+  void SubmitParts(bool all);
   void OnChecked();
   void OnWritten();
 
-  Requests checks_;
-  Requests writes_;
-  std::string_view passed_ = ":1\r\n";  ///< the reply to a check that allows the writes
-  std::vector<std::string> replies_;
-  size_t missing_ = 0;
+  bool is_msetnx() const { return call().spec->key_count_arg == 0; }
+  /// Older nodes lack orrery.mayset. EXISTS works too, but counts and reports its misses.
+  bool checks_by_exists() const { return is_msetnx() && has_outdated_nodes_; }
+  Args Options() const;
+  /// The index of the key among the arguments.
+  size_t PositionOf(size_t key) const { return static_cast<size_t>(range_.first) + 2 * key; }
+  replication::Request CheckOf(const SlotPart& part) const;
+  replication::Request WriteOf(const SlotPart& part) const;
+  replication::Request ClientCommand(SlotId slot, Args args, const SharedStringsPtr& shared = nullptr) const;
+
+  KeyRange range_;
+  bool has_outdated_nodes_ = false;
+  Phase phase_ = Phase::kCheck;
+  std::vector<std::string> replies_;  ///< by part
+  size_t sent_ = 0;
+  size_t answered_ = 0;
 };
 
 }  // namespace orrery::commands

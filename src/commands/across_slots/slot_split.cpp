@@ -40,9 +40,13 @@ std::vector<SlotPart> SplitBySlot(const CommandSpec& spec, Args args) {
   return splitter.TakeParts();
 }
 
+bool HasLongWord(Args words) {
+  constexpr size_t kCopiedBytesMax = 1024;
+  return std::ranges::any_of(words, [](std::string_view word) { return word.size() > kCopiedBytesMax; });
+}
+
 replication::Arguments PartArguments(const KeyRange& range, Args args, const SlotPart& part,
                                      const SharedStringsPtr& shared) {
-  constexpr size_t kCopiedBytesMax = 1024;  // for each word
   const auto step = static_cast<size_t>(range.step);
   absl::InlinedVector<std::string_view, 8> words;
   words.reserve(1 + part.keys.size() * step);
@@ -53,10 +57,7 @@ replication::Arguments PartArguments(const KeyRange& range, Args args, const Slo
     words.insert(words.end(), args.begin() + static_cast<std::ptrdiff_t>(begin),
                  args.begin() + static_cast<std::ptrdiff_t>(end));
   }
-  const auto is_long = [](std::string_view word) { return word.size() > kCopiedBytesMax; };
-  replication::Arguments arguments;
-  arguments.Assign(words, shared != nullptr && std::ranges::any_of(words, is_long) ? shared : nullptr);
-  return arguments;
+  return replication::Arguments(words, shared != nullptr && HasLongWord(words) ? shared : kNotShared);
 }
 
 }  // namespace orrery::commands

@@ -38,6 +38,9 @@ class SlotSplitter {
 
 std::vector<SlotPart> SplitBySlot(const CommandSpec& spec, Args args);
 
+/// Whether one of the words is so long that a request should borrow them.
+bool HasLongWord(Args words);
+
 /// The arguments for one part: the command name, then each key with its values. They borrow from
 /// `shared` if they are long.
 replication::Arguments PartArguments(const KeyRange& range, Args args, const SlotPart& part,

@@ -7,6 +7,7 @@
 #include "commands/across_slots/malformed.h"
 #include "commands/across_slots/partial_write.h"
 #include "commands/across_slots/request_builder.h"
+#include "orrery/base/marks.h"
 #include "orrery/base/reply_line.h"
 #include "orrery/resp/numbers.h"
 #include "orrery/resp/reply_scanner.h"
@@ -24,71 +25,46 @@ std::optional<int64_t> IntegerOfReply(std::string_view reply) {
   return resp::ParseInteger(ReplyLine(reply));
 }
 
-void SplitOperation::Start(const CommandCall& call) {
-  call_ = call;
-  writes_ = (call.spec->flags & kWrite) != 0;
-  const KeyWalk walk(call.spec->keys, call.args.size());
-  if (call.spec->routing == RoutingPolicy::kEach) elements_.resize(walk.count());
-  splitter_.emplace(walk.count());
-  Split(walk);
-  const bool may_send_later = splitter_ || window_.has_unsent() || window_.has_shares();
-  may_send_later ? KeepArguments() : void(call_.args = {});
-}
-
-// A transaction relies on this: see Attempt::SubmitLast.
-bool SplitOperation::SendsAllAtOnce() {
-  return environment().is_in_transaction && call_.spec->routing != RoutingPolicy::kEach;
-}
-
-void SplitOperation::KeepArguments() {
-  if (call_.saved == nullptr) kept_args_.Assign(call_.args, call_.shared);
-  call_.args = kept_views_.emplace(call_.saved != nullptr ? *call_.saved : kept_args_);
-}
-
-void SplitOperation::Split(KeyWalk walk) {
-  constexpr size_t kKeysPerTurn = 16 * kKeysAtOnce;
-  for (size_t keys = 0; walk.valid(); walk.Next(), ++keys) {
-    if (keys == kKeysPerTurn && !SendsAllAtOnce()) return InNextTurn([this, walk] { Split(walk); });
-    splitter_->Add(call_.args[walk.position()]);
-  }
-  parts_ = splitter_->TakeParts();
-  splitter_.reset();
-  BeginParts();
+// Its slots can then prepare early, which is worth a longer turn.
+bool SplitOperation::IsOneRoundInTransaction(const CommandSpec& spec, Args args) {
+  constexpr size_t kKeysMax = 2 * kKeysAtOnce;
+  if (spec.routing != RoutingPolicy::kAllOk && spec.routing != RoutingPolicy::kSum) return false;
+  if (ORRERY_MUTATION("transactions-send-all-keys-at-once")) return true;
+  return KeyWalk(spec.keys, args.size()).count() <= kKeysMax && TotalBytes(args) <= kBytesAtOnce;
 }
 
 void SplitOperation::BeginParts() {
   using enum PartWindow::Repeats;
-  const bool may_repeat = call_.spec->routing == RoutingPolicy::kEach && !session().is_pipelined;
-  replies_.resize(parts_.size());
-  window_ = PartWindow(parts_.size(), environment().reply_bytes_max, may_repeat ? kAllowed : kNever);
-  SubmitParts(SendsAllAtOnce());
+  const CommandSpec& spec = *call().spec;
+  if (spec.routing == RoutingPolicy::kEach) elements_.resize(KeyWalk(spec.keys, call().args.size()).count());
+  const bool may_repeat = spec.routing == RoutingPolicy::kEach && !session().is_pipelined;
+  replies_.resize(parts().size());
+  window_ = PartWindow(parts().size(), environment().reply_bytes_max, may_repeat ? kAllowed : kNever);
+  SubmitParts(environment().is_in_transaction && IsOneRoundInTransaction(spec, call().args));
 }
 
 void SplitOperation::SubmitParts(bool all) {
-  while (all || keys_in_flight_ < kKeysAtOnce) {
+  while (all || has_room_for_a_part()) {
     const auto next = window_.TakeNext();
     if (!next) return;
-    const SlotPart& part = parts_[next->index];
+    const SlotPart& part = parts()[next->index];
     replication::Request request = NewRequest(part.slot);
     request.reply_share = next->share;
-    request.args = PartArguments(call_.spec->keys, call_.args, part, call_.shared);
-    request.traits = TraitsOf(*call_.spec, request.args);
-    keys_in_flight_ += part.keys.size();
-    Submit(std::move(request), [this, sent = *next](replication::Response&& response) {
-      OnReply(sent, TakeReply(std::move(response)));
-    });
+    request.args = PartArguments(call().spec->keys, call().args, part, call().shared);
+    request.traits = TraitsOf(*call().spec, request.args);
+    SubmitPart(part, std::move(request),
+               [this, sent = *next](std::string reply) { OnReply(sent, std::move(reply)); });
   }
 }
 
 void SplitOperation::OnReply(PartWindow::Part part, std::string reply) {
-  keys_in_flight_ -= parts_[part.index].keys.size();
   const bool is_answered = window_.OnReply(part, reply);
   if (gathering_.gives_way()) return GiveWay();
   if (!is_answered) return SubmitParts(/*all=*/false);
   if (window_.is_over_limit()) {
     replication::ReplyTooLarge(environment().reply_bytes_max).reply.swap(reply);  // frees the memory
     // A transaction must not go on while it has steps under way.
-    if (!writes_ && (!environment().is_in_transaction || window_.in_flight() == 0))
+    if (!writes() && (!environment().is_in_transaction || window_.in_flight() == 0))
       return End(std::move(reply));
   }
   gathering_.Add(reply.size());
@@ -98,7 +74,7 @@ void SplitOperation::OnReply(PartWindow::Part part, std::string reply) {
   // After an error, the rest of a read is of no use. The rest of a write leaves at once, so that the client
   // does not wait for one time-out after the other.
   const bool has_failed = IsError(kept);
-  if (has_failed && !writes_) window_.SkipRest();
+  if (has_failed && !writes()) window_.SkipRest();
   SubmitParts(/*all=*/has_failed);
   if (window_.in_flight() == 0) Join();
 }
@@ -111,7 +87,7 @@ void SplitOperation::GiveWay() {
 // Returns false if the part's reply is malformed.
 bool SplitOperation::FindElements(size_t part) {
   const std::string_view reply = replies_[part];
-  const auto& keys = parts_[part].keys;
+  const auto& keys = parts()[part].keys;
   // Most slots have only one of the keys.
   if (constexpr std::string_view kOne = "*1\r\n"; keys.size() == 1 && reply.starts_with(kOne)) {
     elements_[keys[0]] = reply.substr(kOne.size());
@@ -129,11 +105,10 @@ bool SplitOperation::FindElements(size_t part) {
 
 void SplitOperation::Join() {
   if (const std::string* error = FirstError(replies_)) return End(*error);
-  if (call_.spec->routing == RoutingPolicy::kSum) return End(JoinSum());
-  if (call_.spec->routing != RoutingPolicy::kEach) return End(replies_.front());
-  joined_.reserve(gathering_.bytes());
-  resp::ReplyWriter(&joined_).Array(elements_.size());
-  JoinElements(0);
+  if (call().spec->routing == RoutingPolicy::kSum) return End(JoinSum());
+  if (call().spec->routing != RoutingPolicy::kEach) return End(replies_.front());
+  joiner_.emplace(gathering_.bytes()).BeginArray(elements_.size());
+  JoinElements();
 }
 
 std::string SplitOperation::JoinSum() const {
@@ -148,23 +123,12 @@ std::string SplitOperation::JoinSum() const {
   return joined;
 }
 
-void SplitOperation::JoinElements(size_t first) {
-  constexpr size_t kBytesPerTurn = size_t{4} << 20;
-  constexpr size_t kBytesPerElement = 128;  // what it costs to reach one
-  size_t room = kBytesPerTurn;
-  for (size_t next = first; next < elements_.size(); ++next) {
-    std::string_view& element = elements_[next];
-    const std::string_view piece = element.substr(0, room);
-    joined_.append(piece);
-    element.remove_prefix(piece.size());
-    if (!element.empty()) return InNextTurn([this, next] { JoinElements(next); });
-    room -= std::min(room, piece.size() + kBytesPerElement);
-  }
-  End(std::move(joined_));
+void SplitOperation::JoinElements() {
+  joiner_->JoinOn(elements_) ? End(joiner_->Take()) : InNextTurn([this] { JoinElements(); });
 }
 
 void SplitOperation::End(std::string reply) {
-  if (writes_) reply = ReplyOfWrites(std::move(reply), replies_);
+  if (writes()) reply = ReplyOfWrites(std::move(reply), replies_);
   replies_.clear();
   gathering_.End();
   Finish(std::move(reply));

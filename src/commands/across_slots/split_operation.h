@@ -4,34 +4,28 @@
 #include <string>
 #include <vector>
 
-#include "commands/across_slots/operation.h"
 #include "commands/across_slots/part_window.h"
-#include "commands/across_slots/slot_split.h"
+#include "commands/across_slots/parts_operation.h"
+#include "commands/across_slots/reply_joiner.h"
 
 namespace orrery::commands {
 
-/// Runs a RoutingPolicy::kSum, kEach or kAllOk command across slots. Sends one request per slot in parallel
-/// and combines the replies. A command with many keys groups them, sends them and joins their values a few at
-/// a time, so that other clients get their turns.
+/// Runs a RoutingPolicy::kSum, kEach or kAllOk command across slots. Sends one request per slot and combines
+/// the replies. It joins many values a few at a time.
 ///
 /// The parts of an MGET have shares of the reply (PartWindow), unless it is in a pipeline. Such a read may
 /// also have to give way to others (Gathering).
-class SplitOperation final : public Operation {
+class SplitOperation final : public PartsOperation {
  public:
-  using Operation::Operation;
+  using PartsOperation::PartsOperation;
 
-  /// Whether a call with these arguments may send some requests later. In a transaction, only MGET does.
-  static bool MayTakeRounds(Args args) { return args.size() > kKeysAtOnce; }
-
-  void Start(const CommandCall& call);
+  /// Whether such a call, as part of a transaction, submits all its requests before Start returns.
+  static bool IsOneRoundInTransaction(const CommandSpec& spec, Args args);
 
  private:
-  static constexpr size_t kKeysAtOnce = 1024;
-
-  bool SendsAllAtOnce();
-  void KeepArguments();
-  void Split(KeyWalk walk);
-  void BeginParts();
+  void BeginParts() override;
+  bool NeedsArgumentsLater() const override { return window_.has_unsent() || window_.has_shares(); }
+  bool writes() const { return (call().spec->flags & kWrite) != 0; }
   void SubmitParts(bool all);
   void OnReply(PartWindow::Part part, std::string reply);
   void GiveWay();
@@ -39,20 +33,13 @@ class SplitOperation final : public Operation {
   /// Combines the replies once all have arrived.
   void Join();
   std::string JoinSum() const;
-  void JoinElements(size_t first);
+  void JoinElements();
   void End(std::string reply);
 
-  CommandCall call_;
-  replication::Arguments kept_args_;  ///< only if they are needed after Start
-  std::optional<ViewsOfArguments> kept_views_;
-  std::optional<SlotSplitter> splitter_;
-  bool writes_ = false;
-  std::vector<SlotPart> parts_;
   PartWindow window_;
   std::vector<std::string> replies_;        ///< by part
   std::vector<std::string_view> elements_;  ///< by key, for kEach; they point into the replies
-  std::string joined_;
-  size_t keys_in_flight_ = 0;
+  std::optional<ReplyJoiner> joiner_;
   Gathering gathering_{&environment().gathered_replies};
 };
 

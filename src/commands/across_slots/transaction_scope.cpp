@@ -3,16 +3,12 @@
 #include <algorithm>
 
 #include "commands/across_slots/read_instants.h"
+#include "commands/across_slots/split_operation.h"
 #include "orrery/base/marks.h"
 #include "orrery/commands/command_keys.h"
 
 namespace orrery::commands {
 namespace {
-
-// SplitOperation sends all its requests at once.
-bool SendsAllAtOnce(const CommandSpec& spec) {
-  return spec.routing == RoutingPolicy::kAllOk || spec.routing == RoutingPolicy::kSum;
-}
 
 // SORT has the flag even without STORE.
 bool Writes(const CommandSpec& spec, Args args) {
@@ -24,7 +20,7 @@ replication::Grouping::Kind GroupingKindOf(const CommandSpec& spec, const replic
   using enum replication::Grouping::Kind;
   if ((spec.flags & kWrite) == 0 || args.size() > kGroupedWordsMax || args.bytes() > kGroupedBytesMax)
     return kAlone;
-  if (SendsAllAtOnce(spec)) return kOneRound;
+  if (SplitOperation::IsOneRoundInTransaction(spec, ViewsOf(args))) return kOneRound;
   return spec.moves == MoveKind::kNone ? kRounds : kMove;
 }
 
@@ -56,10 +52,11 @@ class SingleCommandScope final : public TransactionScope {
   }
 
   void Start() override {
-    if (!SendsAllAtOnce(*command_->spec)) return Run();
+    if (!SplitOperation::IsOneRoundInTransaction(*command_->spec, ViewsOf(command_->args))) return Run();
     attempt().SubmitLast([this] { Run(); });
   }
   bool MayRunInPlace() const override { return true; }
+  bool IsBlind() const override { return command_->spec->traits.blind; }
 
  private:
   void Run() {
@@ -70,11 +67,6 @@ class SingleCommandScope final : public TransactionScope {
 
   std::shared_ptr<const SavedCommand> command_;
 };
-
-bool CannotBeRead(const replication::Response& response) {
-  return response.outcome == replication::Outcome::kClusterDown &&
-         (response.reply == replication::kNoHomeInReach || response.reply == replication::kTooFewNodesToRead);
-}
 
 void RunAsTransaction(DispatchEnvironment* environment, const std::shared_ptr<const SavedCommand>& command,
                       bool is_retry, Dispatcher::Done done) {

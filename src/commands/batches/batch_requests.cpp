@@ -82,8 +82,10 @@ replication::Request WatchCheckRequest(const SessionOptions& session, const Watc
 replication::Request BatchRequest(const SessionOptions& session, SlotId slot, const Batch& batch,
                                   size_t source_bytes_max) {
   constexpr size_t kUsualBytes = 512;
+  constexpr size_t kCopiedBytesMax = size_t{64} << 10;
+  const size_t argument_bytes = batch.ArgumentBytes();
   std::string bytes;
-  bytes.reserve(kUsualBytes);
+  bytes.reserve(kUsualBytes + argument_bytes + argument_bytes / 16);  // with room for their lengths
   Encoder out(&bytes);
   EncodeBatchHeader(session, batch, &out);
   out.PutVarint(batch.watched.size());
@@ -96,7 +98,14 @@ replication::Request BatchRequest(const SessionOptions& session, SlotId slot, co
   for (const Statement& statement : batch.statements) EncodeStatement(statement, source_bytes_max, &out);
   replication::Request request(session, slot);
   request.traits = TraitsOfBatch(batch);
-  request.args = replication::Arguments{SpecOf(InternalRequest::kBatch).name, bytes};
+  const std::string_view name = SpecOf(InternalRequest::kBatch).name;
+  if (bytes.size() <= kCopiedBytesMax) {
+    request.args = replication::Arguments{name, bytes};
+  } else {
+    const SharedBytes kept = SharedBytes::Of(std::move(bytes));
+    const SharedStringsPtr shared = ShareStrings({name, kept.view}, kept.owner);
+    request.args.Assign(shared->strings, shared);
+  }
   return request;
 }
 

@@ -6,6 +6,7 @@
 #include "commands/across_slots/operation.h"
 #include "commands/batches/batch_requests.h"
 #include "commands/batches/held_batch.h"
+#include "orrery/base/marks.h"
 #include "orrery/commands/rights.h"
 
 namespace orrery::commands {
@@ -15,6 +16,9 @@ constexpr size_t kWideScriptsMax = 1024;
 constexpr int kRunsUntilNextTry = 20;
 // More statements would keep the coordinator's loop busy for too long.
 constexpr size_t kSlotStatementsMax = 10'000;
+// More would take too long to copy. With a hold, the arguments travel as they are. But a script must copy
+// them anyway, and its calls are faster in its slot.
+constexpr size_t kSlotArgumentBytesMax = size_t{4} << 20;
 // A longer source travels only if the coordinator asks for it.
 constexpr size_t kShortSourceBytes = 512;
 // Sending longer rights with each script would cost more than running it here.
@@ -50,6 +54,10 @@ void BatchRunner::Run(const SessionOptions& session, Batch batch, Dispatcher::Do
   const std::optional<SlotId> slot = LikelySlot(batch);
   const Away away = NoteAway(batch);
   if (!slot) return RunWithHolds(session, std::move(batch), away, std::move(done));
+  if (batch.ArgumentBytes() > kSlotArgumentBytesMax && !batch.HasScript()) {
+    ORRERY_MARK("large batch takes a hold");
+    return RunWithHolds(session, std::move(batch), away, std::move(done), slot);
+  }
   if (away != running_scripts_.end() && environment_.cluster.FeatureLevel() >= kWorkingLevel) {
     batch.busy_threshold_ms = host_.busy_threshold_ms;
     away->recall = [this, slot = *slot] { Recall(slot); };
@@ -144,7 +152,8 @@ void BatchRunner::RememberWideScripts(const Batch& batch) {
   }
 }
 
-void BatchRunner::RunWithHolds(const SessionOptions& session, Batch batch, Away away, Dispatcher::Done done) {
+void BatchRunner::RunWithHolds(const SessionOptions& session, Batch batch, Away away, Dispatcher::Done done,
+                               std::optional<SlotId> sole_slot) {
   const auto job =
       std::make_shared<HeldBatch::Job>(HeldBatch::Job{session, std::move(batch), &host_, &running_scripts_});
   if (away != running_scripts_.end()) job->away = &*away;
@@ -153,7 +162,10 @@ void BatchRunner::RunWithHolds(const SessionOptions& session, Batch batch, Away 
       [this, job](replication::Attempt* attempt) {
         return std::make_shared<HeldBatch>(&environment_, attempt, job);
       },
-      [this, job, away, done = std::move(done)](replication::Response response) {
+      [this, job, away, sole_slot, done = std::move(done)](replication::Response response) {
+        // Only a home can hold a slot, but blind writes must work on a side of a partition that has none.
+        if (sole_slot && CannotBeRead(response) && !ORRERY_MUTATION("large-batches-need-a-home"))
+          return RunInSlot(job->session, *sole_slot, SIZE_MAX, job->batch, away, done);
         ForgetAway(away);
         std::string reply = TakeReplyOf(job->batch, std::move(response));
         job->ShowCalls();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "commands/across_slots/split_operation.h"
 #include "commands/batches/batch_requests.h"
 #include "commands/batches/key_version.h"
 #include "orrery/base/marks.h"
@@ -13,6 +14,7 @@ namespace {
 // A long MULTI is sent in rounds, so that the loops can serve other clients in between.
 constexpr size_t kStatementsPerRound = 1024;
 constexpr size_t kWordsPerRound = 8192;
+constexpr size_t kBytesPerRound = size_t{2} << 20;
 // A script that defers its calls keeps the loop from serving others.
 constexpr uint64_t kDeferringMsMax = 1;
 constexpr size_t kMessageBytesMax = size_t{1} << 30;
@@ -20,8 +22,7 @@ constexpr size_t kUnshownBytesMax = size_t{256} << 10;
 
 // Whether all requests of the command leave at once, so that later ones cannot overtake them.
 bool TakesOneRound(const CommandSpec& spec, Args args) {
-  return spec.routing == RoutingPolicy::kSum || spec.routing == RoutingPolicy::kAllOk ||
-         Dispatcher::SoleSlot(spec, args);
+  return SplitOperation::IsOneRoundInTransaction(spec, args) || Dispatcher::SoleSlot(spec, args);
 }
 
 bool NeedsNoReply(const ScriptSession& script) {
@@ -46,7 +47,7 @@ void HeldBatch::Job::ShowCalls() {
 }
 
 bool HeldBatch::Job::TakesGuesses() const {
-  return std::ranges::any_of(batch.statements, [](const Statement& one) { return one.script.has_value(); });
+  return batch.HasScript();
 }
 
 // WATCH cannot judge a key that the attempt has changed.
@@ -125,11 +126,12 @@ void HeldBatch::Continue() {
 // The end of the single-slot commands that can be sent together now.
 size_t HeldBatch::EndOfRound() const {
   size_t end = next_;
-  for (size_t words = 0; end < replies_.size() && end - next_ < kStatementsPerRound && words < kWordsPerRound;
-       ++end) {
+  for (size_t words = 0, bytes = 0; end < replies_.size(); ++end) {
+    if (end - next_ == kStatementsPerRound || words >= kWordsPerRound || bytes >= kBytesPerRound) break;
     const Statement& statement = job_->batch.statements[end];
     if (statement.script || !Dispatcher::SoleSlot(*statement.spec, ViewsOf(statement.args))) break;
     words += statement.args.size();
+    bytes += statement.args.bytes();
   }
   return end;
 }
@@ -141,17 +143,18 @@ void HeldBatch::StartStatements(size_t end) {
     const Statement& statement = job_->batch.statements[index];
     const auto args = ViewsOf(statement.args);
     if (statement.script) return StartScript(statement, args);
-    Send(*statement.spec, statement.db, statement.resp, args,
-         [this, index](std::string reply) { OnReply(index, std::move(reply)); });
+    Send(
+        *statement.spec, statement.db, statement.resp, args,
+        [this, index](std::string reply) { OnReply(index, std::move(reply)); }, statement.args.shared());
   }
 }
 
-void HeldBatch::Send(const CommandSpec& spec, uint8_t db, uint8_t protocol, Args args,
-                     Dispatcher::Done done) {
+void HeldBatch::Send(const CommandSpec& spec, uint8_t db, uint8_t protocol, Args args, Dispatcher::Done done,
+                     const SharedStringsPtr& shared) {
   SessionOptions session = job_->session;
   session.db = db;
   session.resp = protocol;
-  dispatcher().DispatchWithoutWaiting(spec, session, args, std::move(done));
+  dispatcher().DispatchWithoutWaiting(spec, session, args, std::move(done), shared);
 }
 
 void HeldBatch::OnReply(size_t index, std::string reply) {
@@ -173,12 +176,12 @@ void HeldBatch::CountAnswer() {
 
 // As in Redis, the error of one command or script does not undo anything.
 void HeldBatch::Commit() {
-  constexpr size_t kArrayHeaderBytesMax = 24;
-  std::string reply;
-  reply.reserve(kArrayHeaderBytesMax + reply_bytes_);
-  resp::ReplyWriter writer(&reply);
-  if (job_->batch.is_exec) writer.Array(replies_.size());
-  for (const std::string& one : replies_) writer.Raw(one);
+  if (!joiner_) {
+    joiner_.emplace(reply_bytes_);
+    if (job_->batch.is_exec) joiner_->BeginArray(replies_.size());
+  }
+  if (!joiner_->JoinOn(replies_)) return cluster().Post([this] { Commit(); });
+  std::string reply = joiner_->Take();
   if (job_->batch.written != nullptr) {
     for (const SlotId slot : attempt().ChangedSlots()) job_->batch.written->set(slot);
   }

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "commands/across_slots/reply_joiner.h"
 #include "commands/across_slots/transaction_scope.h"
 #include "commands/batches/script_session.h"
 #include "orrery/commands/batch_runner.h"
@@ -62,7 +63,8 @@ class HeldBatch final : public TransactionScope {
   bool KeepReply(size_t index, std::string reply);
   void CountAnswer();
   void Commit();
-  void Send(const CommandSpec& spec, uint8_t db, uint8_t protocol, Args args, Dispatcher::Done done);
+  void Send(const CommandSpec& spec, uint8_t db, uint8_t protocol, Args args, Dispatcher::Done done,
+            const SharedStringsPtr& shared = nullptr);
 
   void StartScript(const Statement& statement, Args args);
   void ResumeScript(std::string_view reply);
@@ -83,8 +85,9 @@ class HeldBatch final : public TransactionScope {
 
   std::shared_ptr<Job> job_;
   std::vector<std::string> replies_;
-  size_t next_watched_ = 0;  ///< the first watched key whose check has not left
-  size_t next_ = 0;          ///< the first statement that has not started
+  std::optional<ReplyJoiner> joiner_;  ///< once all replies have come
+  size_t next_watched_ = 0;            ///< the first watched key whose check has not left
+  size_t next_ = 0;                    ///< the first statement that has not started
   size_t unanswered_ = 0;
   size_t reply_bytes_ = 0;
   size_t message_bytes_ = 0;

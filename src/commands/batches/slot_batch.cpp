@@ -84,8 +84,19 @@ class SlotBatch {
     DecodeStatement(in, &statement_);
     if (!in->ok() || HasChangedTooMuch()) return false;
     if (!statement_.program.sha.empty()) return RunScript(statement_, writer);
-    writer->Raw(RunCommand(statement_.db, statement_.resp, statement_.args));
+    AddReply(RunCommand(statement_.db, statement_.resp, statement_.args), writer);
     return true;
+  }
+
+  // Leaves room for the next replies, which would otherwise move a long one.
+  void AddReply(std::string_view reply, resp::ReplyWriter* writer) const {
+    constexpr size_t kPieceBytes = size_t{256} << 10;
+    if (reply.size() > kPieceBytes && !writer->MakeRoomFor(reply.size(), kPieceBytes)) return;
+    for (; reply.size() > kPieceBytes; reply.remove_prefix(kPieceBytes)) {
+      writer->Raw(reply.substr(0, kPieceBytes));
+      transaction_.MayTakeBreakAfter(kPieceBytes);
+    }
+    writer->Raw(reply);
   }
 
   std::string_view RunCommand(uint8_t db, uint8_t protocol, Args args) {

@@ -17,6 +17,7 @@ constexpr size_t kRenewalsAtOnce = 512;
 void AttemptLeader::Start(std::shared_ptr<TransactionBody> body, std::vector<SlotId> first) {
   body_ = std::move(body);
   takes_guesses_ = options_.guesses != nullptr && body_->TakesGuesses();
+  may_read_ = !body_->IsBlind() || ORRERY_MUTATION("blind-rounds-need-a-read-quorum");
   first_ = std::move(first);
   first_.empty() ? StartBody() : Acquire(first_.front(), Step::Kind::kAwait);
 }

@@ -20,8 +20,8 @@ struct ClientCommand {
   size_t request_bytes = 0;
   /// The multibulk request in the input buffer, if it still is there and has exactly these arguments.
   std::string_view request = {};
-  /// Owns the arguments, if they are large and the command has had to wait.
-  const SharedStringsPtr* shared_args = nullptr;
+  /// Owns the arguments, unless a copy of them is cheap.
+  const SharedStringsPtr& shared_args = kNotShared;
 };
 
 /// What becomes of a command.

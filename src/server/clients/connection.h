@@ -180,7 +180,7 @@ class ClientConnection final : public runtime::StreamHandler {
   void Take(const resp::Command& command);
   void TakeNamed(commands::Args args, size_t request_bytes, std::string_view request);
   bool Offer(const ClientCommand& command);
-  SharedStringsPtr ShareIfLarge(const ClientCommand& command);
+  SharedStringsPtr ShareIfLarge(std::string_view request);
   bool RunPostponed();
   bool TakeSilence() { return std::exchange(session_.skip_next, false) || session_.replies_off; }
   void RunHere(const ClientCommand& command);

@@ -122,9 +122,9 @@ void ClientConnection::TakeNamed(commands::Args args, size_t request_bytes, std:
     if (entry == nullptr && IsForeignProtocol(args[0])) return CloseForeign();
     return Reject(entry, error);
   }
-  const ClientCommand command{*this, *entry, args, request_bytes, request};
-  if (Offer(command)) return;
-  postponed_.Assign(args, ShareIfLarge(command));
+  const SharedStringsPtr shared = ShareIfLarge(request);
+  if (Offer({*this, *entry, args, request_bytes, request, shared})) return;
+  postponed_.Assign(args, shared);
   postponed_bytes_ = request_bytes;
   NoteBlocked();
   UpdateReading();
@@ -177,18 +177,17 @@ bool ClientConnection::RunPostponed() {
   NoteBlocked();
   const auto views = commands::ViewsOf(words);
   std::string error;
-  const ClientCommand command{*this,          *commands_.Find(views, &error), views, postponed_bytes_, {},
-                              &words.shared()};
+  const ClientCommand command{*this,         *commands_.Find(views, &error), views, postponed_bytes_, {},
+                              words.shared()};
   if (Offer(command)) return true;
   postponed_ = std::move(words);
   NoteBlocked();
   return false;
 }
 
-/// Returns the owner of the command's arguments, or null if a copy is cheap.
-SharedStringsPtr ClientConnection::ShareIfLarge(const ClientCommand& command) {
-  if (command.shared_args != nullptr) return *command.shared_args;
-  if (command.request.size() < std::max(kLentBytesMin, input_.memory_bytes() / 4)) return nullptr;
+/// Returns the owner of the parser's arguments, or null if a copy is cheap.
+SharedStringsPtr ClientConnection::ShareIfLarge(std::string_view request) {
+  if (request.size() < kLentBytesMin || request.size() < input_.memory_bytes() / 4) return nullptr;
   replies_.KeepPreviews();
   return ShareStrings(parser_.GiveAwayArguments(), input_.GiveAway());
 }
@@ -235,7 +234,7 @@ void ClientConnection::Hand(const ClientCommand& command) {
     blocked_command_.Assign(args);
   }
   if (ended_) StopWaiting();
-  caller.shared_args = ShareIfLarge(command);
+  caller.shared_args = command.shared_args;
   if (entry.Has(commands::kDropsClientCaches)) return RunFlush(command, caller, number);
   const auto delayed = [&] {
     AdditionOrder::Delayed later{number, entry.spec, {}, caller};

@@ -73,8 +73,9 @@ std::vector<commands::Statement> ExecOperation::MakeStatements() {
       AnticipateOptions(entry, args, worker_.config().databases, &options);
       scripts.Anticipate(entry, args, worker_.loop().WallMs());
     } else if (entry.script == ScriptKind::kNone) {
-      statements.push_back({entry.spec, options.db, options.resp, replication::Arguments(args)});
-    } else if (auto statement = scripts.Resolve(entry, args, options); statement.ok()) {
+      statements.push_back(
+          {entry.spec, options.db, options.resp, replication::Arguments(args, queue_.shared(i))});
+    } else if (auto statement = scripts.Resolve(entry, args, options, queue_.shared(i)); statement.ok()) {
       client_.session().PassRightsTo(&*statement);
       statements.push_back(std::move(*statement));
     } else {
@@ -98,14 +99,14 @@ void ExecOperation::OnBatchReply(std::string reply) {
   client_.ReleaseOutput();
   batch_reply_ = std::move(reply);
   statement_replies_.emplace(batch_reply_, resp::kNoReplyLimits);
-  if (!statement_replies_->is_aggregate()) {
-    Append(batch_reply_);
-    return ticket_.Answer(std::move(reply_));
-  }
+  has_only_batch_reply_ = !statement_replies_->is_aggregate() || statement_replies_->count() == queue_.size();
+  if (!statement_replies_->is_aggregate()) return Answer();
   const uint64_t batch_us = worker_.loop().MonotonicUs() - started_us_;
   statement_us_ = batch_us / std::max<uint64_t>(statement_replies_->count(), 1);
-  reply_.reserve(batch_reply_.size());
-  if (!client_.session().replies_off) resp::ReplyWriter(&reply_).Array(queue_.size());
+  if (!has_only_batch_reply_ && !client_.session().replies_off) {
+    reply_.reserve(batch_reply_.size());
+    resp::ReplyWriter(&reply_).Array(queue_.size());
+  }
   Continue();
 }
 
@@ -123,7 +124,7 @@ void ExecOperation::Continue() {
                statement_us_);
     }
   }
-  if (!std::exchange(has_flushed_, false)) return ticket_.Answer(std::move(reply_));
+  if (!std::exchange(has_flushed_, false)) return Answer();
   worker_.bus().DropAllCachesThen([self = shared_from_this()] { self->Continue(); });
 }
 
@@ -152,12 +153,12 @@ void ExecOperation::AddReply(std::string_view reply, uint64_t duration_us) {
   if (HotKeys& hot_keys = worker_.state().hot_keys; hot_keys.is_on())
     hot_keys.Record(worker_.index(), KeyedCallOf(queue_.entry(next_), args), duration_us, reply.size());
   if (queue_.entry(next_).Has(commands::kDropsClientCaches)) has_flushed_ = true;
-  Append(reply);
+  if (!has_only_batch_reply_ && !client_.session().replies_off) reply_ += reply;
   ++next_;
 }
 
-void ExecOperation::Append(std::string_view bytes) {
-  if (!client_.session().replies_off) reply_ += bytes;
+void ExecOperation::Answer() {
+  ticket_.Answer(std::move(has_only_batch_reply_ && !client_.session().replies_off ? batch_reply_ : reply_));
 }
 
 }  // namespace orrery::server

@@ -37,7 +37,7 @@ class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
   void PublishMessagesOf(size_t statement);
   void RunOnNode();
   void AddReply(std::string_view reply, uint64_t duration_us);
-  void Append(std::string_view bytes);
+  void Answer();
 
   Worker& worker_;
   ClientConnection& client_;
@@ -51,8 +51,9 @@ class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
   uint64_t statement_us_ = 0;  ///< each statement's share of the batch's time
   size_t next_ = 0;            ///< the first command without a reply in reply_
   size_t next_statement_ = 0;
-  bool has_flushed_ = false;  ///< and tracking clients do not know yet
-  std::string time_reply_;    ///< of the first TIME, which all later ones repeat
+  bool has_only_batch_reply_ = false;  ///< which then needs no copy in reply_
+  bool has_flushed_ = false;           ///< and tracking clients do not know yet
+  std::string time_reply_;             ///< of the first TIME, which all later ones repeat
   std::string reply_;
 };
 

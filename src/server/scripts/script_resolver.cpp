@@ -24,17 +24,19 @@ Status CheckKeyCount(commands::Args args, const char* not_a_number) {
 }
 
 /// Leaves out the source of an EVAL, which the statement carries anyway.
-replication::Arguments StatementArguments(ScriptKind kind, commands::Args args) {
-  if (kind != ScriptKind::kSource) return replication::Arguments(args);
+replication::Arguments StatementArguments(ScriptKind kind, commands::Args args,
+                                          const SharedStringsPtr& shared) {
+  if (kind != ScriptKind::kSource) return replication::Arguments(args, shared);
   std::vector<std::string_view> words(args.begin(), args.end());
   words[1] = "";
-  return replication::Arguments(words);
+  return replication::Arguments(words, shared);
 }
 
 }  // namespace
 
 Result<commands::Statement> ScriptResolver::Resolve(const CommandEntry& entry, commands::Args args,
-                                                    const commands::SessionOptions& options) {
+                                                    const commands::SessionOptions& options,
+                                                    const SharedStringsPtr& shared) {
   commands::Script script;
   const auto flags = entry.script == ScriptKind::kFunction ? FindFunction(args, &script)
                                                            : FindScript(entry.script, args, &script);
@@ -48,8 +50,8 @@ Result<commands::Statement> ScriptResolver::Resolve(const CommandEntry& entry, c
   script.read_only = is_ro_command || flags->no_writes || refuses_writes_;
   script.is_out_of_room = is_out_of_room_ && !script.read_only && !flags->allow_oom;
   if (script.is_out_of_room && flags->declared) return Status::Invalid(std::string(commands::kOutOfRoom));
-  return commands::Statement{entry.spec, options.db, options.resp, StatementArguments(entry.script, args),
-                             std::move(script)};
+  return commands::Statement{entry.spec, options.db, options.resp,
+                             StatementArguments(entry.script, args, shared), std::move(script)};
 }
 
 Result<scripting::Flags> ScriptResolver::FindScript(ScriptKind kind, commands::Args args,

@@ -19,9 +19,10 @@ class ScriptResolver {
       : registry_(*registry), refuses_writes_(refuses_writes), is_out_of_room_(is_out_of_room) {}
 
   /// Checks the arguments, and finds and compiles the code. The message of a failure is the client's error
-  /// line.
+  /// line. shared: if given, it has the args.
   Result<commands::Statement> Resolve(const CommandEntry& entry, commands::Args args,
-                                      const commands::SessionOptions& options);
+                                      const commands::SessionOptions& options,
+                                      const SharedStringsPtr& shared = nullptr);
   /// Inside MULTI, SCRIPT LOAD and changes of libraries run only after the batch. This lets the statements
   /// that follow them find the right code. Ignores other commands.
   void Anticipate(const CommandEntry& entry, commands::Args args, uint64_t now_ms);

@@ -2,25 +2,36 @@
 
 namespace orrery::server {
 
-void CommandQueue::Add(const CommandEntry& entry, commands::Args args) {
-  constexpr size_t kUsualCommands = 8;
+void CommandQueue::Add(const CommandEntry& entry, commands::Args args, const SharedStringsPtr& shared) {
+  constexpr size_t kUsualCommands = 8, kShortBytesMax = 512;
   if (commands_.empty()) {
     commands_.reserve(kUsualCommands);
     words_.Reserve(4 * kUsualCommands, 64 * kUsualCommands);
   }
-  commands_.push_back({&entry, words_.size(), args.size()});
-  for (const std::string_view word : args) words_.Append(word);
+  if (shared == nullptr && TotalBytes(args) <= kShortBytesMax) {
+    commands_.push_back({&entry, words_.size(), args.size()});
+    for (const std::string_view word : args) words_.Append(word);
+    return;
+  }
+  commands_.push_back({&entry, shared_.size(), 0});
+  shared_.push_back(shared != nullptr ? shared : ShareCopyOf(args));
+  shared_bytes_ += args.size() * sizeof(size_t) + shared_.back()->bytes;
+}
+
+const SharedStringsPtr& CommandQueue::shared(size_t index) const {
+  return commands_[index].word_count == 0 ? shared_[commands_[index].index] : kNotShared;
 }
 
 commands::Args CommandQueue::Arguments(size_t index) {
+  if (const SharedStringsPtr& own = shared(index)) return own->strings;
   const Queued& command = commands_[index];
   views_.resize(command.word_count);
-  for (size_t i = 0; i < views_.size(); ++i) views_[i] = words_[command.first_word + i];
+  for (size_t i = 0; i < views_.size(); ++i) views_[i] = words_[command.index + i];
   return views_;
 }
 
 size_t CommandQueue::memory_bytes() const {
-  return commands_.size() * sizeof(Queued) + words_.size() * sizeof(size_t) + words_.bytes();
+  return commands_.size() * sizeof(Queued) + words_.size() * sizeof(size_t) + words_.bytes() + shared_bytes_;
 }
 
 void WatchList::Add(uint8_t db, std::string key, std::string version) {

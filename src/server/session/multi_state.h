@@ -14,26 +14,32 @@
 
 namespace orrery::server {
 
-/// The commands between MULTI and EXEC. Their arguments share one buffer, so queueing rarely allocates.
+/// The commands between MULTI and EXEC. Short ones have their arguments in one buffer, so queueing rarely
+/// allocates. The others have buffers of their own, which need no copy for the EXEC.
 class CommandQueue {
  public:
-  void Add(const CommandEntry& entry, commands::Args args);
+  /// shared: if given, it has the args.
+  void Add(const CommandEntry& entry, commands::Args args, const SharedStringsPtr& shared);
 
   size_t size() const { return commands_.size(); }
   const CommandEntry& entry(size_t index) const { return *commands_[index].entry; }
   /// The result is valid until the next call of any method.
   commands::Args Arguments(size_t index);
+  /// Null for a short command.
+  const SharedStringsPtr& shared(size_t index) const;
   size_t memory_bytes() const;
 
  private:
   struct Queued {
     const CommandEntry* entry;
-    size_t first_word;
-    size_t word_count;
+    size_t index;       ///< of its first word, or of its entry in shared_
+    size_t word_count;  ///< 0 if it has such an entry
   };
 
   std::vector<Queued> commands_;
   replication::Arguments words_;
+  std::vector<SharedStringsPtr> shared_;
+  size_t shared_bytes_ = 0;
   std::vector<std::string_view> views_;
 };
 

@@ -172,7 +172,7 @@ CheckResult QueueAfterMulti(const Candidate& c) {
   if (c.entry.Has(commands::kNoMulti)) return c.Refuse("ERR Command not allowed inside a transaction");
   if (c.session.multi.has_errors) return kQueued;
   if (!c.client.FitsTransaction(c.request_bytes)) return c.Refuse(kTransactionTooLarge);
-  c.session.multi.queue.Add(c.entry, c.args);
+  c.session.multi.queue.Add(c.entry, c.args, c.shared_args);
   return kQueued;
 }
 

@@ -144,6 +144,62 @@ TEST(LargeTransactionScenario, PartsArriveAFewAtATime) {
   EXPECT_EQ(most_per_turn, 1);
 }
 
+// Regression: all slots ran their parts in one turn.
+TEST(LargeTransactionScenario, CommandWithManyKeysTakesItsSlotsAFewAtATime) {
+  constexpr int kKeysPerSlot = 600;
+  const std::string value(200, 'v');  // too much to run in place
+  for (const char* const name : {"MSET", "MSETNX"}) {
+    Options options = Scenario::Sizes();
+    options.nodes = options.loops = 1;
+    options.slots = 10;
+    Scenario s(options);
+    s.RunFor(kNoticedUs);
+    Command command = {name};
+    for (const SlotId slot : s.cluster().slots()) {
+      for (int i = 0; i < kKeysPerSlot; ++i)
+        command.insert(command.end(), {KeyIn(&s, slot) + std::to_string(i), value});
+    }
+    size_t held = 0, most_per_turn = 0;
+    s.cluster().node(0).machine().loop(0).OnTurnEnd([&] {
+      const size_t before = std::exchange(held, s.cluster().node(0).ShardOf(s.slot()).held_slots());
+      most_per_turn = std::max(most_per_turn, held - std::min(held, before));
+    });
+    EXPECT_FALSE(s.Await(s.Send(0, command)).starts_with('-')) << name;
+    EXPECT_EQ(s.Await(s.Send(0, {"DBSIZE"})), ":6000\r\n") << name;
+    EXPECT_EQ(most_per_turn, 2u) << name;
+  }
+}
+
+TEST(LargeTransactionScenario, CommandWithManyKeysIsAtomicWithoutAReadQuorum) {
+  Options options = Scenario::Sizes();
+  options.nodes = options.r = 3;
+  options.slots = 2;
+  Scenario s(options);
+  s.Isolate({s.home(2)});
+  s.RunFor(kNoticedUs);
+  Command command = {"MSET"};
+  for (size_t i = 0; i < 3000; ++i)
+    command.insert(command.end(), {KeyIn(&s, s.cluster().slots()[i % 2]) + std::to_string(i), "v"});
+  const uint64_t given_up = Times("MSET without a transaction");
+  EXPECT_EQ(s.Await(s.Send(s.home(0), command)), "+OK\r\n");
+  EXPECT_EQ(Times("MSET without a transaction"), given_up);
+}
+
+// It takes a hold, unless no home is in reach.
+TEST(LargeTransactionScenario, MultiWithALargeValueInOneSlot) {
+  Scenario s;
+  const std::string key = KeyIn(&s, s.slot()), value(size_t{5} << 20, 'v');
+  const uint64_t before = Times("large batch takes a hold");
+  const std::string replies = "$5242880\r\n" + value + "\r\n:5242880\r\n";
+  EXPECT_TRUE(s.Await(s.Send(s.away(0), {"MULTI", "SET", key, value, ";", "GET", key, ";", "STRLEN", key})) ==
+              "*3\r\n+OK\r\n" + replies);
+  EXPECT_EQ(Times("large batch takes a hold"), before + 1);
+  EXPECT_TRUE(s.Await(s.Send(s.away(0), {"MULTI", "GET", key, ";", "STRLEN", key})) == "*2\r\n" + replies);
+  s.Isolate({s.away(0), s.away(1)});
+  s.RunFor(kNoticedUs);
+  EXPECT_EQ(s.Await(s.Send(s.away(0), {"MULTI", "SET", key, value})), "*1\r\n+OK\r\n");
+}
+
 // The delivery takes several times as long as a lease. After a minute, the script no longer counts as long
 // work, for which leases would wait.
 TEST(LargeTransactionScenario, HoldsLastUntilTheirPartsHaveCome) {

@@ -23,6 +23,7 @@ using Members = std::vector<std::string>;
 // The sets in the arguments from first up to last. Replies with an error if a key has another type.
 std::optional<std::vector<SetKey>> SetsAt(CommandContext& context, size_t first, size_t last) {
   std::vector<SetKey> sets;
+  sets.reserve(last - first);
   for (size_t i = first; i < last; ++i) {
     sets.emplace_back(&context.transaction, context.db(), context.arg(i));
     if (!TypeFits(context, sets.back(), KeyType::kSet)) return std::nullopt;

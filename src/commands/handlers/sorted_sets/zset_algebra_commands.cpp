@@ -76,6 +76,7 @@ bool ParseSources(CommandContext& context, std::string_view name, size_t count_a
   if (static_cast<uint64_t>(*keys) > context.argc() - count_arg - 1) {
     return context.reply.Error(kSyntaxError), false;
   }
+  call->sources.reserve(static_cast<size_t>(*keys));
   for (size_t i = count_arg + 1; i <= count_arg + static_cast<size_t>(*keys); ++i) {
     const types::KeyView source = AnyKeyAt(context, i);
     const KeyType type = source.type();

@@ -351,6 +351,7 @@ void BitOp(CommandContext& context) {
                                " must be called with at least two source keys.");
   }
   std::vector<StringKey> sources;
+  sources.reserve(context.argc() - 3);
   size_t size = 0;
   for (size_t i = 3; i < context.argc(); ++i) {
     const StringKey& key = sources.emplace_back(KeyAt(context, i));
