@@ -58,7 +58,7 @@ class BatchRunner {
   void ForgetAway(Away away);
   void RunInSlot(const SessionOptions& session, SlotId slot, size_t source_bytes_max, Batch batch, Away away,
                  Dispatcher::Done done);
-  /// sole_slot: if given, the batch goes there after all if it cannot take a hold.
+  /// sole_slot: if given, the batch goes there after all if it fails only because of the hold.
   void RunWithHolds(const SessionOptions& session, Batch batch, Away away, Dispatcher::Done done,
                     std::optional<SlotId> sole_slot = {});
 

@@ -166,9 +166,8 @@ Response TooLarge(std::string_view what, size_t bytes_max);
 inline Response CommandTooLarge(size_t bytes_max) {
   return TooLarge("what the command writes", bytes_max);
 }
-inline Response TransactionTooLarge(size_t bytes_max) {
-  return TooLarge("what the transaction writes", bytes_max);
-}
+Response TransactionTooLarge(size_t bytes_max);
+bool IsTransactionTooLarge(const Response& response);
 /// For a command or transaction that writes more than the disk has room for.
 Response NoRoomFor(size_t bytes_max);
 bool IsNoRoom(const Response& response);

@@ -29,6 +29,14 @@ std::string TakeReplyOf(const Batch& batch, replication::Response&& response) {
   return TakeReply(std::move(response));
 }
 
+// Only a home can hold a slot, but blind writes must work on a side of a partition that has none. A hold also
+// has lower limits for its changes.
+bool MayWorkWithoutAHold(const replication::Response& failure) {
+  if (CannotBeRead(failure)) return !ORRERY_MUTATION("large-batches-need-a-home");
+  return (IsNoRoom(failure) || IsTransactionTooLarge(failure)) &&
+         !ORRERY_MUTATION("large-batches-have-lower-limits");
+}
+
 }  // namespace
 
 bool BatchRunner::RefuseIfUnavailable(Dispatcher::Done* done) {
@@ -163,8 +171,7 @@ void BatchRunner::RunWithHolds(const SessionOptions& session, Batch batch, Away 
         return std::make_shared<HeldBatch>(&environment_, attempt, job);
       },
       [this, job, away, sole_slot, done = std::move(done)](replication::Response response) {
-        // Only a home can hold a slot, but blind writes must work on a side of a partition that has none.
-        if (sole_slot && CannotBeRead(response) && !ORRERY_MUTATION("large-batches-need-a-home"))
+        if (sole_slot && MayWorkWithoutAHold(response))
           return RunInSlot(job->session, *sole_slot, SIZE_MAX, job->batch, away, done);
         ForgetAway(away);
         std::string reply = TakeReplyOf(job->batch, std::move(response));

@@ -27,6 +27,7 @@ constexpr uint8_t kInstantIsStrict = 128;
 
 constexpr std::string_view kLatePrefix = "-LATE ";
 constexpr std::string_view kTheReply = "the reply";
+constexpr std::string_view kWhatTheTransactionWrites = "what the transaction writes";
 
 std::string TooLargePrefix(std::string_view what) {
   return "-ERR " + std::string(what) + " is larger than ";
@@ -169,6 +170,14 @@ Request DecodeRequest(Decoder* in, const std::shared_ptr<std::string>& input) {
 
 Response TooLarge(std::string_view what, size_t bytes_max) {
   return {Outcome::kReply, TooLargePrefix(what) + std::to_string(bytes_max) + " bytes\r\n"};
+}
+
+Response TransactionTooLarge(size_t bytes_max) {
+  return TooLarge(kWhatTheTransactionWrites, bytes_max);
+}
+
+bool IsTransactionTooLarge(const Response& response) {
+  return response.reply.starts_with(TooLargePrefix(kWhatTheTransactionWrites));
 }
 
 Response NoRoomFor(size_t bytes_max) {

@@ -150,7 +150,7 @@ bool ClientConnection::RunsAlone(const CommandEntry& entry, commands::Args args)
 }
 
 bool ClientConnection::FitsTransaction(size_t request_bytes) const {
-  return session_.multi.memory_bytes() + request_bytes <= context_.config().client_query_buffer_limit;
+  return session_.multi.bytes() + request_bytes <= context_.config().client_query_buffer_limit;
 }
 
 /// Runs, queues or refuses the command. False if it must wait.

@@ -28,9 +28,8 @@ LoopWindow::Load ClientConnection::LoadOf(const ClientCommand& command) {
   const bool stays_here = entry.handler != nullptr && entry.script == ScriptKind::kNone && !is_exec;
   if (stays_here || entry.Has(commands::kBlocking)) return {};
   CommandQueue& queue = session_.multi.queue;
-  const RequestSize request = is_exec
-                                  ? RequestSize{queue.memory_bytes(), queue.size() * kWordsPerQueuedCommand}
-                                  : RequestSize{command.request_bytes, command.args.size()};
+  const RequestSize request = is_exec ? RequestSize{queue.bytes(), queue.size() * kWordsPerQueuedCommand}
+                                      : RequestSize{command.request_bytes, command.args.size()};
   const bool writes_several_keys =
       entry.Has(commands::kWrite) && entry.spec->routing != commands::RoutingPolicy::kOneKey;
   const bool is_transaction = entry.handler != nullptr || writes_several_keys;

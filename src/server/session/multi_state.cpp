@@ -16,6 +16,7 @@ void CommandQueue::Add(const CommandEntry& entry, commands::Args args, const Sha
   commands_.push_back({&entry, shared_.size(), 0});
   shared_.push_back(shared != nullptr ? shared : ShareCopyOf(args));
   shared_bytes_ += args.size() * sizeof(size_t) + shared_.back()->bytes;
+  table_bytes_ += shared_.back()->strings.capacity() * sizeof(std::string_view);
 }
 
 const SharedStringsPtr& CommandQueue::shared(size_t index) const {
@@ -30,7 +31,7 @@ commands::Args CommandQueue::Arguments(size_t index) {
   return views_;
 }
 
-size_t CommandQueue::memory_bytes() const {
+size_t CommandQueue::bytes() const {
   return commands_.size() * sizeof(Queued) + words_.size() * sizeof(size_t) + words_.bytes() + shared_bytes_;
 }
 
@@ -48,8 +49,7 @@ std::vector<commands::WatchedKey> WatchList::Keys() const {
 
 bool MultiState::IsPlain() const {
   constexpr size_t kCommandsMax = 32, kBytesMax = size_t{64} << 10;
-  if (queue.size() == 0 || queue.size() > kCommandsMax || queue.memory_bytes() > kBytesMax ||
-      watched.size() > 0)
+  if (queue.size() == 0 || queue.size() > kCommandsMax || queue.bytes() > kBytesMax || watched.size() > 0)
     return false;
   for (size_t i = 0; i < queue.size(); ++i) {
     const commands::RoutingPolicy routing = queue.entry(i).spec->routing;

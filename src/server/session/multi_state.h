@@ -27,7 +27,9 @@ class CommandQueue {
   commands::Args Arguments(size_t index);
   /// Null for a short command.
   const SharedStringsPtr& shared(size_t index) const;
-  size_t memory_bytes() const;
+  /// What counts against `client-query-buffer-limit`.
+  size_t bytes() const;
+  size_t memory_bytes() const { return bytes() + table_bytes_; }
 
  private:
   struct Queued {
@@ -40,6 +42,7 @@ class CommandQueue {
   replication::Arguments words_;
   std::vector<SharedStringsPtr> shared_;
   size_t shared_bytes_ = 0;
+  size_t table_bytes_ = 0;  ///< of the views in shared_
   std::vector<std::string_view> views_;
 };
 
@@ -73,6 +76,7 @@ struct MultiState {
 
   /// Whether it has just a few commands on keys, and watches none. It may then join a BatchPipeline.
   bool IsPlain() const;
+  size_t bytes() const { return queue.bytes() + watched.memory_bytes(); }
   size_t memory_bytes() const { return queue.memory_bytes() + watched.memory_bytes(); }
 };
 

@@ -200,6 +200,17 @@ TEST(LargeTransactionScenario, MultiWithALargeValueInOneSlot) {
   EXPECT_EQ(s.Await(s.Send(s.away(0), {"MULTI", "SET", key, value})), "*1\r\n+OK\r\n");
 }
 
+// With a hold, each row would count 128 bytes more.
+TEST(LargeTransactionScenario, MultiInOneSlotHasTheLimitOfACommand) {
+  Options options = Scenario::Sizes();
+  options.shard.event_bytes_max = size_t{6} << 20;
+  Scenario s(options);
+  const std::string key = KeyIn(&s, s.slot());
+  Command multi = WithMembers("SADD", key + ":set", 8000);
+  multi.insert(multi.begin(), {"MULTI", "SET", key, std::string(size_t{5} << 20, 'v'), ";"});
+  EXPECT_EQ(s.Await(s.Send(s.away(0), multi)), "*2\r\n+OK\r\n:8000\r\n");
+}
+
 // The delivery takes several times as long as a lease. After a minute, the script no longer counts as long
 // work, for which leases would wait.
 TEST(LargeTransactionScenario, HoldsLastUntilTheirPartsHaveCome) {
