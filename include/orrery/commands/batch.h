@@ -59,6 +59,12 @@ struct Statement {
   bool MayWrite() const { return script ? !script->read_only : (spec->flags & kWrite) != 0; }
 };
 
+inline size_t ArgumentBytes(const std::vector<Statement>& statements) {
+  size_t bytes = 0;
+  for (const Statement& statement : statements) bytes += statement.args.bytes();
+  return bytes;
+}
+
 /// The keys among the arguments of a script's Statement.
 Args KeysOfScript(Args args);
 
@@ -105,11 +111,6 @@ struct Batch {
   bool MayWrite() const { return std::ranges::any_of(statements, &Statement::MayWrite); }
   bool HasScript() const {
     return std::ranges::any_of(statements, [](const Statement& one) { return one.script.has_value(); });
-  }
-  size_t ArgumentBytes() const {
-    size_t bytes = 0;
-    for (const Statement& statement : statements) bytes += statement.args.bytes();
-    return bytes;
   }
 };
 

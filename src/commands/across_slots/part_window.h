@@ -15,9 +15,6 @@ namespace orrery::commands {
 /// the limit has room for that. A part that exceeds its share is sent again, and all shares grow.
 class PartWindow {
  public:
-  /// This many parts always fit into the limit with their first shares.
-  static constexpr size_t kPartsAtOnce = 1024;
-
   struct Part {
     uint32_t index = 0;
     uint32_t share = 0;  ///< for Request::reply_share
@@ -43,6 +40,9 @@ class PartWindow {
   bool is_over_limit() const { return is_over_limit_; }
 
  private:
+  /// This many parts always fit into the limit with their first shares.
+  static constexpr size_t kPartsAtOnce = 1024;
+
   size_t room() const { return bytes_max_ - bytes_; }
 
   size_t parts_ = 0;

@@ -19,9 +19,9 @@ void Assign(std::string_view text, T* out) {
 }  // namespace
 
 replication::Request WholeRequest(const CommandSpec& spec, const SessionOptions& session, SlotId slot,
-                                  Args args) {
+                                  Args args, const SharedStringsPtr& shared) {
   replication::Request request(session, slot);
-  SetCommand(spec, args, &request);
+  SetCommand(spec, args, &request, shared);
   return request;
 }
 

@@ -8,7 +8,7 @@ namespace orrery::commands {
 
 /// Builds one request that carries the whole command.
 replication::Request WholeRequest(const CommandSpec& spec, const SessionOptions& session, SlotId slot,
-                                  Args args);
+                                  Args args, const SharedStringsPtr& shared = nullptr);
 /// Gives a request the arguments, traits and quorums of a call. With `shared`, it borrows the arguments.
 void SetCommand(const CommandSpec& spec, Args args, replication::Request* request,
                 const SharedStringsPtr& shared = nullptr);

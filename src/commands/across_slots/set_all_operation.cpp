@@ -104,9 +104,7 @@ replication::Request SetAllOperation::WriteOf(const SlotPart& part) const {
 
 replication::Request SetAllOperation::ClientCommand(SlotId slot, Args args,
                                                     const SharedStringsPtr& shared) const {
-  replication::Request request = NewRequest(slot);
-  SetCommand(*CommandTable::Get().Find(args[0]), args, &request, shared);
-  return request;
+  return WholeRequest(*CommandTable::Get().Find(args[0]), session(), slot, args, shared);
 }
 
 }  // namespace orrery::commands

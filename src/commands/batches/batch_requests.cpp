@@ -83,7 +83,7 @@ replication::Request BatchRequest(const SessionOptions& session, SlotId slot, co
                                   size_t source_bytes_max) {
   constexpr size_t kUsualBytes = 512;
   constexpr size_t kCopiedBytesMax = size_t{64} << 10;
-  const size_t argument_bytes = batch.ArgumentBytes();
+  const size_t argument_bytes = ArgumentBytes(batch.statements);
   std::string bytes;
   bytes.reserve(kUsualBytes + argument_bytes + argument_bytes / 16);  // with room for their lengths
   Encoder out(&bytes);

@@ -62,7 +62,7 @@ void BatchRunner::Run(const SessionOptions& session, Batch batch, Dispatcher::Do
   const std::optional<SlotId> slot = LikelySlot(batch);
   const Away away = NoteAway(batch);
   if (!slot) return RunWithHolds(session, std::move(batch), away, std::move(done));
-  if (batch.ArgumentBytes() > kSlotArgumentBytesMax && !batch.HasScript()) {
+  if (ArgumentBytes(batch.statements) > kSlotArgumentBytesMax && !batch.HasScript()) {
     ORRERY_MARK("large batch takes a hold");
     return RunWithHolds(session, std::move(batch), away, std::move(done), slot);
   }

@@ -46,15 +46,11 @@ void HeldBatch::Job::ShowCalls() {
     host->monitor(*call.spec, call.db, ViewsOf(call.args));
 }
 
-bool HeldBatch::Job::TakesGuesses() const {
-  return batch.HasScript();
-}
-
 // WATCH cannot judge a key that the attempt has changed.
 replication::Grouping HeldBatch::Job::Grouping() const {
   using enum replication::Grouping::Kind;
   const bool may_write = batch.MayWrite();
-  replication::Grouping grouping{.kind = TakesGuesses() ? kGuessing : kOneRound};
+  replication::Grouping grouping{.kind = batch.HasScript() ? kGuessing : kOneRound};
   if (!may_write) grouping.kind = kReads;
   bool may_share = batch.watched.empty() && !batch.started_ms;
   size_t words = 0, bytes = 0;

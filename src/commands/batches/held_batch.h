@@ -35,7 +35,6 @@ class HeldBatch final : public TransactionScope {
     size_t unshown_bytes = 0;
     bool defers_calls = true;
 
-    bool TakesGuesses() const;
     replication::Grouping Grouping() const;
     /// Sends the messages, unless the final reply shows that the batch has failed.
     void PublishIfCommitted(std::string_view reply);
@@ -50,7 +49,7 @@ class HeldBatch final : public TransactionScope {
 
   void Start() override;
   bool MayRunInPlace() const override;
-  bool TakesGuesses() const override { return job_->TakesGuesses(); }
+  bool TakesGuesses() const override { return job_->batch.HasScript(); }
 
  private:
   void Continue();

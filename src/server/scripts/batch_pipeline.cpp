@@ -36,12 +36,6 @@ bool BelongTogether(const Slots& a, const Slots& b) {
   return (a.size() == 1) == (b.size() == 1) && std::ranges::find_first_of(a, b) != a.end();
 }
 
-size_t BytesOfAll(const std::vector<commands::Statement>& statements) {
-  size_t bytes = 0;
-  for (const commands::Statement& statement : statements) bytes += statement.args.bytes();
-  return bytes;
-}
-
 bool CountsAsWrite(const commands::Statement& statement) {
   return statement.script ? statement.MayWrite() : statement.spec->counts_as_write();
 }
@@ -87,12 +81,12 @@ void BatchPipeline::RunBesideOthers(SlotId slot, Member script, const Caller& ca
 size_t BatchPipeline::GroupSize() const {
   if (singles_ > 0 || queue_.size() == 1) return 1;
   const Slots first = DeclaredSlots(queue_[0].statements);
-  size_t bytes = BytesOfAll(queue_[0].statements);
+  size_t bytes = commands::ArgumentBytes(queue_[0].statements);
   size_t count = 1;
   for (; count < std::min(queue_.size(), kGroupMax); ++count) {
     const Member& next = queue_[count];
     if (!next.error.empty()) break;
-    bytes += BytesOfAll(next.statements);
+    bytes += commands::ArgumentBytes(next.statements);
     if (next.is_exec != queue_[0].is_exec || bytes > kGroupBytesMax ||
         !BelongTogether(first, DeclaredSlots(next.statements)))
       break;

@@ -11,7 +11,7 @@
 namespace orrery::storage {
 
 /// The changed rows that a large command has left behind, encoded and sorted by row key. A small row takes
-/// about a fifth of its memory as a TouchedRow. Rows come only at the two ends, and never change here. Owned
+/// much less memory here than as a TouchedRow. Rows come only at the two ends, and never change here. Owned
 /// by the Transaction.
 class Shelf {
  public:
