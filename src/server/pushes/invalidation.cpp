@@ -49,6 +49,11 @@ void SendInvalidation(ClientConnection& client, std::span<const std::string_view
   }
   ClientList& here = client.list();
   ClientList& there = here.all().ListOf(target);
+  // Without a detour, it comes before the reply to any command that the receiver sends from now on.
+  if (&there == &here) {
+    ClientConnection* receiver = here.Find(target);
+    return receiver != nullptr ? PushInvalidation(*receiver, keys) : ReportBrokenRedirect(&client, target);
+  }
   there.loop().Post(
       [&here, &there, target, id = client.id(), copies = std::vector<std::string>(keys.begin(), keys.end())] {
         if (ClientConnection* receiver = there.Find(target)) return PushInvalidation(*receiver, copies);
