@@ -13,6 +13,7 @@ orrery_test(replication_test
     remote_changes_test.cpp
     heavy_commands_test.cpp
     hint_service_test.cpp
+    key_event_queue_test.cpp
     key_range_test.cpp
     key_survey_test.cpp
     large_values_test.cpp

@@ -100,6 +100,8 @@ class Bus {
   bool is_congested() const { return published_bytes_ - syncs_.synced_bytes() > kUnsyncedBytesMax; }
   /// Whether others are very far behind. Commands that may publish must then wait.
   bool is_flooded() const { return published_bytes_ > window_end_; }
+  /// Whether messages that can wait may go. They leave half of the window to the others.
+  bool has_spare_room() const { return published_bytes_ + kWindowBytes / 2 < window_end_; }
   /// Sends the change to the endpoints, and clears the list.
   void SendKeyChange(std::vector<Endpoint>* to, std::string_view key, const Tracker& writer, bool by_prefix);
   /// Tells every tracking client in the cluster to drop its cache, after a flush.

@@ -76,8 +76,9 @@ struct ShardOptions {
   EvictionSettings eviction;
   uint64_t counted_bytes_per_tick = 16 << 20;  ///< of rows that were there before an evicting policy
   storage::KeyEventSettings key_events;
-  size_t tracked_keys_max = 0;     ///< see Invalidator
-  uint64_t bus_patience_ms = 700;  ///< how long the message bus waits for a silent node
+  size_t key_events_per_turn = 2048;  ///< see KeyEventQueue
+  size_t tracked_keys_max = 0;        ///< see Invalidator
+  uint64_t bus_patience_ms = 700;     ///< how long the message bus waits for a silent node
 };
 
 }  // namespace orrery::replication

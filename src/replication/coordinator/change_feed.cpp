@@ -1,7 +1,6 @@
 #include "replication/coordinator/change_feed.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "replication/coordinator/preference_list.h"
@@ -21,10 +20,6 @@ bool ChangeFeed::ReportsExpiry(SlotId slot) const {
   return WantedKeyEvents() != 0 || IsWatched(slot);
 }
 
-void ChangeFeed::AddKeyEvents(std::vector<storage::KeyEvent> events) {
-  std::ranges::move(events, std::back_inserter(key_events_));
-}
-
 void ChangeFeed::AfterCommit() {
   last_key_prefix_.clear();
   // A starting node keeps its events until it knows who listens.
@@ -34,7 +29,7 @@ void ChangeFeed::AfterCommit() {
     channel.assign(space).append(std::to_string(db)).append("__:").append(name);
     bus_.PublishKeyEvent(channel, text);
   };
-  for (const storage::KeyEvent& event : std::exchange(key_events_, {})) {
+  for (const storage::KeyEvent& event : key_events_.TakeDue(bus_.has_spare_room())) {
     if (context_.options.key_events.by_key) publish("__keyspace@", event.db, event.key, event.name);
     if (context_.options.key_events.by_event) publish("__keyevent@", event.db, event.name, event.key);
   }

@@ -109,7 +109,8 @@ void Coordinator::ApplyInPlace(Execution* execution, PendingRequest* reply) {
     TouchBlocked(*execution);
     if (blocked_.IsTouched(id)) to_visit_.Insert(id);
   }
-  if (!execution->key_events.empty()) context_.feed->AddKeyEvents(std::exchange(execution->key_events, {}));
+  if (!execution->key_events.empty())
+    context_.feed->AddKeyEvents(id, std::exchange(execution->key_events, {}));
 }
 
 void Coordinator::EndInPlace() {

@@ -342,7 +342,8 @@ bool RequestRunner::Complete(Execution* execution) {
     if (reply.request.timeout_ms == 0) reply.deadline_us += ShardContext::TransportUs(applied.bytes);
     bytes += applied.bytes;
   }
-  if (!execution->key_events.empty()) context_.feed->AddKeyEvents(std::exchange(execution->key_events, {}));
+  if (!execution->key_events.empty())
+    context_.feed->AddKeyEvents(slot->id, std::exchange(execution->key_events, {}));
   NoteCommandSize(bytes, &slot->run);
   const bool entry_is_home = slot->participants.IsEntryAHome(reply.request);
   commits_.AddReply(slot, std::move(execution->pending), entry_is_home);
