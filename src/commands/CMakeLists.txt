@@ -45,4 +45,5 @@ orrery_module(commands
     batches/batch_requests.cpp batches/batch_runner.cpp batches/held_batch.cpp batches/key_version.cpp
     batches/batch_clock.cpp batches/script_budget.cpp batches/script_session.cpp batches/slot_batch.cpp
     executor/executor.cpp executor/guessed_rows.cpp executor/victim_finder.cpp
-  DEPS orrery_acl orrery_replication orrery_scripting orrery_rdb orrery_types orrery_resp orrery_storage orrery_causality orrery_base)
+  DEPS orrery_acl orrery_replication orrery_scripting orrery_rdb orrery_types orrery_resp orrery_storage orrery_causality
+       orrery_runtime orrery_base)

@@ -1,7 +1,9 @@
-# The interfaces, and implementations that need no operating system.
+find_package(Threads REQUIRED)
+
+# The interfaces, and implementations that need only the standard library.
 orrery_module(runtime
-  SOURCES random.cpp timer_heap.cpp
-  DEPS orrery_base)
+  SOURCES lazily_freed.cpp random.cpp task_thread.cpp timer_heap.cpp
+  DEPS orrery_base Threads::Threads)
 
 # The greeting and the framing of links between nodes. Pure functions of bytes, without sockets.
 orrery_module(peer_link
@@ -14,9 +16,8 @@ orrery_module(runtime_tls
   DEPS orrery_base PkgConfig::ssl PkgConfig::crypto)
 
 # The only sources that include <uv.h>.
-find_package(Threads REQUIRED)
 orrery_module(runtime_uv
   SOURCES uv/listen_address.cpp uv/loop.cpp uv/loop_thread.cpp uv/output_queue.cpp uv/peer_connection.cpp uv/peer_links.cpp
-          uv/peer_listener.cpp uv/peer_transport.cpp side_thread.cpp uv/socket.cpp task_thread.cpp uv/tcp_connection.cpp
+          uv/peer_listener.cpp uv/peer_transport.cpp side_thread.cpp uv/socket.cpp uv/tcp_connection.cpp
           uv/tcp_connection_tls.cpp uv/tcp_listener.cpp uv/host_lookup.cpp uv/termination.cpp
   DEPS orrery_runtime orrery_runtime_tls orrery_peer_link orrery_base PkgConfig::libuv Threads::Threads)

@@ -26,18 +26,15 @@ Result<Script> LoadScript(Interpreter* interpreter, std::string_view source) {
   return Script{*flags, std::make_shared<const CallStatements>(main), Reference(main)};
 }
 
-void PushArguments(lua_State* lua, Arguments arguments) {
-  lua_createtable(lua, static_cast<int>(arguments.size()), 0);
-  int index = 0;
-  for (const std::string_view argument : arguments) {
-    PushText(lua, argument);
-    lua_rawseti(lua, -2, ++index);
-  }
+ArgumentTable TableFor(lua_State* main, Arguments values) {
+  lua_createtable(main, static_cast<int>(values.size()), 0);
+  return {Reference(main), values};
 }
 
 std::unique_ptr<RunState> FailedRun(Interpreter* interpreter, std::string_view error) {
   std::unique_ptr<RunState> run = interpreter->NewRun();
   resp::ReplyWriter(&run->reply).Error(error);
+  run->has_reply = true;
   return run;
 }
 
@@ -50,10 +47,8 @@ std::unique_ptr<RunState> StartScript(ProgramCache<Script>* cache, const Program
   run->name = program.sha;
   run->statements = (*script)->statements;
   (*script)->function.Push(run->lua);
-  PushArguments(interpreter.main(), keys);
-  run->keys = Reference(interpreter.main());
-  PushArguments(interpreter.main(), args);
-  run->args = Reference(interpreter.main());
+  run->keys = TableFor(interpreter.main(), keys);
+  run->args = TableFor(interpreter.main(), args);
   return run;
 }
 
@@ -70,10 +65,11 @@ std::unique_ptr<RunState> StartFunction(ProgramCache<Library>* cache, const Prog
   run->name = program.function;
   run->statements = (*library)->statements();
   run->library = std::move(*copy);
-  lua_State* lua = run->lua;
-  callback->second.Push(lua);
-  PushArguments(lua, keys);
-  PushArguments(lua, args);
+  run->keys = TableFor(interpreter.main(), keys);
+  run->args = TableFor(interpreter.main(), args);
+  callback->second.Push(run->lua);
+  run->keys.table.Push(run->lua);
+  run->args.table.Push(run->lua);
   return run;
 }
 

@@ -8,6 +8,10 @@ namespace orrery::scripting {
 namespace {
 
 constexpr int64_t kSliceUs = 1000;
+/// What the copy of a value into Lua or out of it counts as.
+constexpr int64_t kValueInstructions = 40;
+constexpr size_t kBytesPerInstruction = 8;
+constexpr size_t kStringHeaderBytesMax = 64;
 constexpr size_t kSpareRunsMax = 64;
 constexpr size_t kSpareBufferBytesMax = 16 << 10;
 constexpr size_t kAllocationSlack = 4 << 20;
@@ -89,13 +93,13 @@ void Interpreter::Recycle(std::unique_ptr<RunState> run) {
 
 Run::Step Interpreter::Execute(RunState* run) {
   ORRERY_CHECK(running_ == nullptr);
-  if (run->fiber == nullptr) run->fiber = Fiber::Create(CallProgram, run);
+  if (run->fiber == nullptr) run->fiber = Fiber::Create(RunProgram, run);
   if (run->fiber == nullptr) {
     run->fatal_error = kNoStackError;
     return Run::Step::kDone;
   }
   if (purpose_ == Purpose::kScripts && bound_ != run) {
-    sandbox_.Bind(run->keys, run->args);
+    sandbox_.Bind(run->keys.table, run->args.table);
     bound_ = run;
   }
   if (NeedsCollection(memory_bytes_)) SetHook(run->current, 1);
@@ -111,20 +115,55 @@ Run::Step Interpreter::Execute(RunState* run) {
   return run->step;
 }
 
-void Interpreter::CallProgram(void* run) {
-  RunState& state = *static_cast<RunState*>(run);
-  state.failed = lua_pcall(state.lua, lua_gettop(state.lua) - 2, 1, 1) != 0;
-  state.step = Run::Step::kDone;
-}
-
-void Interpreter::Suspend(lua_State* lua, Run::Step step) {
+void Interpreter::Leave(Run::Step step) {
   RunState& run = *running_;
   const size_t stack_bytes = run.fiber->used_bytes();
   run.step = step;
   memory_bytes_ += stack_bytes;
   run.fiber->Leave();
   memory_bytes_ -= stack_bytes;
+}
+
+void Interpreter::Suspend(lua_State* lua, Run::Step step) {
+  Leave(step);
   RaiseIfEnded(lua);
+}
+
+bool Interpreter::MayGoOnAfter(size_t bytes) {
+  RunState& run = *running_;
+  run.instructions += kValueInstructions + static_cast<int64_t>(bytes / kBytesPerInstruction);
+  if (run.instructions >= kSliceInstructions && run.fatal_error.empty()) {
+    run.instructions = 0;
+    Leave(Run::Step::kPaused);
+  }
+  return run.fatal_error.empty();
+}
+
+bool Interpreter::AppendInPieces(std::string_view text, std::string* out) {
+  for (; !text.empty(); text.remove_prefix(std::min(text.size(), kPieceBytes))) {
+    out->append(text.substr(0, kPieceBytes));
+    if (!MayGoOnAfter(std::min(text.size(), kPieceBytes))) return false;
+  }
+  return true;
+}
+
+// Lua copies a string in one step. Most of that time goes into fresh pages, so these are touched beforehand.
+bool Interpreter::PushInPieces(lua_State* lua, std::string_view text) {
+  constexpr size_t kPageBytes = 4096;
+  if (text.size() <= kPieceBytes || !HasRoomFor(text.size())) {
+    PushText(lua, text);
+    return MayGoOnAfter(text.size());
+  }
+  StringBlock::Memory block(static_cast<char*>(std::malloc(text.size() + kStringHeaderBytesMax)));
+  ORRERY_CHECK(block != nullptr);
+  for (size_t at = 0; at < text.size(); at += kPageBytes) {
+    block.get()[at] = 0;
+    if (!MayGoOnAfter(kPageBytes)) return false;
+  }
+  running_->string_block = {std::move(block), text.size()};
+  PushText(lua, text);
+  running_->string_block = {};
+  return MayGoOnAfter(text.size());
 }
 
 void Interpreter::Charge(lua_State* lua, int64_t instructions) {
@@ -175,7 +214,7 @@ bool Interpreter::NeedsCollection(size_t bytes) const {
 // An allocator cannot collect garbage. It lets the instruction finish and leaves the decision to the hook,
 // unless that one instruction takes far too much.
 bool Interpreter::MayGrow(size_t old_size, size_t new_size) {
-  if (running_ == nullptr) return true;
+  if (running_ == nullptr || !running_->is_in_program) return true;
   if (new_size < kBlockBytesMax) {
     if (!NeedsCollection(memory_bytes_ + new_size - old_size)) return true;
     SetHook(running_->current, 1);
@@ -194,6 +233,11 @@ void* Interpreter::Allocate(void* self, void* block, size_t old_size, size_t new
   if (new_size == 0) {
     std::free(block);
     return nullptr;
+  }
+  if (block == nullptr && new_size > kPieceBytes && interpreter.running_ != nullptr) {
+    StringBlock& ready = interpreter.running_->string_block;
+    if (ready.memory != nullptr && new_size - ready.text_bytes <= kStringHeaderBytesMax)
+      return ready.memory.release();
   }
   void* resized = block == nullptr ? std::malloc(new_size) : std::realloc(block, new_size);
   ORRERY_CHECK(resized != nullptr);

@@ -19,6 +19,8 @@ class Interpreter {
   static constexpr int kHookInterval = 1000;
   /// No string or other block reaches this size. Lua's lexer and cjson count bytes in an `int`.
   static constexpr size_t kBlockBytesMax = 0x7fff'ff00;
+  /// A string of this size is copied without a pause.
+  static constexpr size_t kPieceBytes = size_t{1} << 20;
 
   /// While it exists, the memory limit refuses nothing. It is for code that an error would leave in disorder.
   class Unmetered {
@@ -77,16 +79,24 @@ class Interpreter {
   /// Raises an error if the run has a fatal one. Whatever catches errors for a script must call this next.
   void RaiseIfEnded(lua_State* lua) const;
 
+  // For values that a run copies into Lua or out of it, also before and after its program. These may pause.
+  // They return false if the run has ended, and leave it to the caller to raise that error.
+
+  /// Counts one value of this size.
+  [[nodiscard]] bool MayGoOnAfter(size_t bytes);
+  [[nodiscard]] bool AppendInPieces(std::string_view text, std::string* out);
+  [[nodiscard]] bool PushInPieces(lua_State* lua, std::string_view text);
+
  private:
   static void* Allocate(void* self, void* block, size_t old_size, size_t new_size);
   static void Hook(lua_State* lua, lua_Debug* event);
   static void SetHook(lua_State* lua, int instructions);
-  static void CallProgram(void* run);
 
   size_t limit() const;
   bool NeedsCollection(size_t bytes) const;
   bool MayGrow(size_t old_size, size_t new_size);
 
+  void Leave(Run::Step step);
   void Fail(std::string_view error);
   void CountTime();
   void CheckLimits(lua_State* lua);

@@ -35,6 +35,19 @@ int ReturnError(lua_State* lua, std::string_view line) {
   return 1;
 }
 
+/// The command may outlive the run. A large one is therefore copied here, where the run can pause.
+void ShareIfLarge(lua_State* lua, RunState* run) {
+  const size_t bytes = TotalBytes(run->call);
+  if (bytes <= Interpreter::kPieceBytes) return;
+  const auto copy = std::make_shared<std::string>();
+  copy->reserve(bytes);
+  for (std::string_view& word : run->call) {
+    if (!run->interpreter->AppendInPieces(word, copy.get())) run->interpreter->RaiseIfEnded(lua);
+    word = std::string_view(*copy).substr(copy->size() - word.size());
+  }
+  run->shared_call = ShareStrings(run->call, copy);
+}
+
 /// Pushes the reply of the command in the arguments. Returns false if it is an error.
 bool Invoke(lua_State* lua, bool is_protected) {
   Interpreter& interpreter = Interpreter::Of(lua);
@@ -44,10 +57,14 @@ bool Invoke(lua_State* lua, bool is_protected) {
     PushErrorTable(lua, error);
     return false;
   }
+  ShareIfLarge(lua, &run);
   run.is_call_protected = is_protected;
   interpreter.Suspend(lua, Run::Step::kCall);
+  run.shared_call = nullptr;
   lua_settop(lua, 0);
-  return PushReply(lua, run.call_reply);
+  const bool succeeded = PushReply(lua, std::exchange(run.call_reply, {}));
+  interpreter.RaiseIfEnded(lua);
+  return succeeded;
 }
 
 int RedisCall(lua_State* lua) {

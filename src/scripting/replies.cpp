@@ -4,6 +4,7 @@
 
 #include "orrery/base/numbers.h"
 #include "orrery/resp/reply_token.h"
+#include "scripting/interpreter.h"
 #include "scripting/key_order.h"
 
 namespace orrery::scripting {
@@ -34,8 +35,6 @@ void PushVerbatim(lua_State* lua, std::string_view text) {
 void PushScalar(lua_State* lua, const resp::ReplyToken& token) {
   if (token.is_null) return token.type == '_' ? lua_pushnil(lua) : lua_pushboolean(lua, false);
   switch (token.type) {
-    case '$':
-      return PushText(lua, token.text);
     case ':':
       return lua_pushnumber(lua, static_cast<double>(ParseInteger(token.text).value_or(0)));
     case '#':
@@ -87,6 +86,9 @@ bool PushNextReply(lua_State* lua, std::string_view* input, int depth) {
   if (resp::ReplyTokenReader().Read(*input, {}, &token) != resp::ReplyTokenReader::Outcome::kDone)
     return false;
   input->remove_prefix(token.bytes);
+  Interpreter& interpreter = Interpreter::Of(lua);
+  if (token.type == '$' && !token.is_null) return interpreter.PushInPieces(lua, token.text);
+  if (!interpreter.MayGoOnAfter(0)) return false;
   if (token.is_null || !token.is_aggregate) {
     PushScalar(lua, token);
     return true;
@@ -106,14 +108,15 @@ class ValueWriter {
   ValueWriter(lua_State* lua, resp::Protocol script_protocol, size_t bytes_max, resp::ReplyWriter* out)
       : lua_(lua), script_protocol_(script_protocol), bytes_max_(bytes_max), out_(*out) {}
 
-  bool fits() const { return out_.Position() <= bytes_max_ && cut_branches_ <= kCutBranchesMax; }
+  bool fits() const { return goes_on_ && out_.Position() <= bytes_max_ && cut_branches_ <= kCutBranchesMax; }
 
   /// Pops the value.
   void Write(int depth) {
     const int top = lua_gettop(lua_);
+    goes_on_ = interpreter_.MayGoOnAfter(0);
     switch (lua_type(lua_, top)) {
       case LUA_TSTRING:
-        out_.BulkString(ToText(lua_, top));
+        WriteText(ToText(lua_, top));
         break;
       case LUA_TNUMBER:
         out_.Integer(Truncate(lua_tonumber(lua_, top)));
@@ -131,6 +134,15 @@ class ValueWriter {
   }
 
  private:
+  void WriteText(std::string_view text) {
+    if (text.size() > Interpreter::kPieceBytes) {
+      return out_.BulkString(text.size(),
+                             [&](std::string* out) { goes_on_ = interpreter_.AppendInPieces(text, out); });
+    }
+    out_.BulkString(text);
+    goes_on_ = interpreter_.MayGoOnAfter(text.size());
+  }
+
   void WriteBoolean(bool value) {
     if (script_protocol_ == resp::Protocol::kResp3) return out_.Bool(value);
     value ? out_.Integer(1) : out_.Null();
@@ -199,10 +211,12 @@ class ValueWriter {
   }
 
   lua_State* lua_;
+  Interpreter& interpreter_ = Interpreter::Of(lua_);
   resp::Protocol script_protocol_;
   size_t bytes_max_;
   resp::ReplyWriter& out_;
   int cut_branches_ = 0;
+  bool goes_on_ = true;
 };
 
 }  // namespace

@@ -37,6 +37,32 @@ TEST_F(ExecTest, MixesDataCommandsScriptsAndNodeCommands) {
   EXPECT_EQ(Exec({{"WAIT", "9", "0"}}).size(), 1U) << "a count, without blocking";
 }
 
+// It is prepared and answered over several turns.
+TEST_F(ExecTest, ALongQueueKeepsItsOrderAndItsWatches) {
+  constexpr int kRounds = 6000;
+  const std::string sha = client_.Run({"SCRIPT", "LOAD", "return redis.call('get', KEYS[1])"});
+  const std::string padding(200, 'p');  // fills several buffers
+  std::vector<std::string> watch = {"WATCH"};
+  for (int i = 0; i < kRounds; ++i) watch.push_back("watched:" + std::to_string(i));
+  for (const bool is_changed : {true, false}) {
+    ASSERT_EQ(client_.Run(watch), "OK");
+    if (is_changed) nodes_.Run(1, {"SET", "watched:999", "1"});
+    client_.Send({"MULTI"});
+    std::string expected;
+    for (int i = 0; i < kRounds; ++i) {
+      const std::string key = padding + std::to_string(i % 2), count = std::to_string(i / 2 + 1);
+      client_.Send({"INCR", key});
+      client_.Send(i % 100 == 0 ? std::vector<std::string>{"EVALSHA", sha, "1", key}
+                                : std::vector<std::string>{"ECHO", count});
+      expected.append(count).append("|").append(count).append("|");
+    }
+    client_.Send({"SELECT", "1"});
+    client_.Send({"EXISTS", padding + "0"});
+    for (int i = 0; i < 2 * kRounds + 3; ++i) ASSERT_EQ(client_.Receive(), i == 0 ? "OK" : "QUEUED");
+    EXPECT_TRUE(client_.Run({"EXEC"}) == (is_changed ? "(nil)" : expected + "OK|0"));
+  }
+}
+
 TEST_F(ExecTest, DbsizeCountsChangedSlotsOnce) {
   ASSERT_EQ(client_.Run({"MSET", "a", "1", "{a}2", "1", "b", "1", "c", "1"}), "OK");
   EXPECT_EQ(Exec({{"SET", "{a}3", "1"}, {"DBSIZE"}, {"DEL", "b"}, {"DBSIZE"}, {"SET", "d", "1"}, {"DBSIZE"}}),

@@ -26,8 +26,8 @@ class SlotBatchTest : public testing::Test {
       Statement& statement = batch.statements.emplace_back();
       statement.args.Assign(args);
       if (args[0] == "eval") {
-        statement.script = {scripting::Sha1Hex(args[1]), std::make_shared<const std::string>(args[1]), "",
-                            false};
+        statement.script = std::make_shared<Script>(
+            Script{scripting::Sha1Hex(args[1]), std::make_shared<const std::string>(args[1]), "", false});
       } else {
         statement.spec = CommandTable::Get().Resolve(args).command;
       }

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <sys/mman.h>
 
+#include <deque>
+
 namespace orrery::scripting {
 namespace {
 
@@ -14,12 +16,16 @@ using Step = Run::Step;
 
 Run StartRun(Engine& engine, std::string_view source, std::string_view arg = "",
              std::string_view function = {}) {
-  return engine.Start({Sha1Hex(source), source, function}, {}, {&arg, 1}, resp::Protocol::kResp2);
+  static std::deque<SharedStringsPtr> all_args;  // they must outlive their runs
+  all_args.push_back(ShareCopyOf({&arg, 1}));
+  return engine.Start({Sha1Hex(source), source, function}, {}, all_args.back()->strings,
+                      resp::Protocol::kResp2);
 }
 
 /// Answers every call with the same reply.
 std::string Finish(Run run, std::string_view reply = ":1\r\n") {
-  for (Step step = run.Resume(); step != Step::kDone;) step = run.Resume(step == Step::kCall ? reply : "");
+  for (Step step = run.Resume(); step != Step::kDone;)
+    step = run.Resume(std::string(step == Step::kCall ? reply : ""));
   return std::string(run.reply());
 }
 
@@ -193,6 +199,65 @@ TEST(EngineTest, PausesAndCollectionsChangeNoResult) {
   EXPECT_EQ(run.reply(), ":1600200000\r\n");
   EXPECT_GT(pauses, 1000);
 }
+
+/// A script that passes its arguments to a call, and returns the reply of that call.
+class LargeValuesTest : public testing::TestWithParam<std::pair<size_t, size_t>> {
+ protected:
+  static constexpr std::string_view kScript = "return redis.call('echo', #ARGV, ARGV[#ARGV])";
+
+  LargeValuesTest() {
+    resp::ReplyWriter writer(&reply_);
+    writer.Array(args_.size());
+    for (const std::string_view arg : args_) writer.BulkString(arg);
+  }
+  scripting::Run Start() {
+    return engine_.Start({Sha1Hex(kScript), kScript, {}}, {}, args_, resp::Protocol::kResp2);
+  }
+  static int PausesUntil(Step end, scripting::Run* run, std::string reply = {}) {
+    int pauses = 0;
+    Step step = run->Resume(std::move(reply));
+    for (; step == Step::kPaused; step = run->Resume()) ++pauses;
+    EXPECT_EQ(step, end);
+    return pauses;
+  }
+
+  Engine engine_;
+  const std::string value_ = std::string(GetParam().second, 'x') + "end";
+  const std::vector<std::string_view> args_ = std::vector<std::string_view>(GetParam().first, value_);
+  std::string reply_;
+};
+
+TEST_P(LargeValuesTest, ArgumentsRepliesAndResultsAreCopiedWithPauses) {
+  auto run = Start();
+  const int pauses = PausesUntil(Step::kCall, &run);
+  EXPECT_GE(pauses, 4);
+  EXPECT_EQ(run.call()[1], std::to_string(args_.size()));
+  const SharedStringsPtr call = run.shared_call();
+  EXPECT_EQ(call != nullptr, args_.size() == 1);
+  EXPECT_GE(PausesUntil(Step::kDone, &run, reply_), pauses);
+  EXPECT_TRUE(run.reply() == reply_);
+  run = {};
+  engine_.FlushScripts();
+  EXPECT_TRUE(call == nullptr || call->strings[2] == value_);
+}
+
+TEST_P(LargeValuesTest, RunCanEndAtEachOfThesePauses) {
+  for (int steps = 1;; steps += 2) {
+    auto run = Start();
+    Step step = Step::kPaused;
+    for (int i = 0; i < steps && step != Step::kDone; ++i)
+      step = run.Resume(step == Step::kCall ? reply_ : "");
+    if (step == Step::kDone) break;
+    EXPECT_EQ(Eval(engine_, "return #ARGV"), ":1\r\n");
+    run.Abort("ERR killed");
+    EXPECT_EQ(run.Resume(), Step::kDone);
+    EXPECT_THAT(std::string(run.reply()), StartsWith("-ERR killed"));
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(CountAndSize, LargeValuesTest,
+                         testing::Values(std::pair<size_t, size_t>(40'000, 1),
+                                         std::pair<size_t, size_t>(1, 10 << 20)));
 
 TEST(EngineTest, AbandonedRunExecutesNothingMore) {
   constexpr std::string_view kLibrary = R"(#!lua name=a

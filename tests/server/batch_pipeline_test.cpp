@@ -19,7 +19,7 @@ class BatchPipelineTest : public testing::Test, private CommandRunner {
 
   void Add(const std::vector<std::string>& keys, bool is_confined = false) {
     commands::Statement statement{.args = replication::Arguments{"EVAL", "", std::to_string(keys.size())}};
-    statement.script.emplace();
+    statement.script = std::make_shared<commands::Script>();
     for (const std::string& key : keys) statement.args.Append(key);
     pipeline_->AddScript(std::move(statement), is_confined, {},
                          [this](std::string reply) { replies_.push_back(std::move(reply)); });

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "orrery/commands/command_table.h"
+#include "orrery/runtime/lazily_freed.h"
 #include "orrery/scripting/engine.h"
 
 namespace orrery::commands {
@@ -54,7 +55,7 @@ struct Statement {
   uint8_t resp = 2;
   /// For a script: the command's name, any word, a valid number of keys, the keys, and the other arguments.
   replication::Arguments args = {};
-  std::optional<Script> script = {};
+  std::shared_ptr<Script> script = {};  ///< null for a command
 
   bool MayWrite() const { return script ? !script->read_only : (spec->flags & kWrite) != 0; }
 };
@@ -88,8 +89,8 @@ struct BatchFailure {
 
 /// Commands that run as one transaction: those between MULTI and EXEC, or a single script.
 struct Batch {
-  std::vector<Statement> statements;
-  std::vector<WatchedKey> watched;
+  runtime::LazilyFreed<std::vector<Statement>> statements;
+  runtime::LazilyFreed<std::vector<WatchedKey>> watched;
   /// True: the reply is an array of the statements' replies, or a null array if a watched key has changed.
   /// False: there is one statement, and its reply is the batch's.
   bool is_exec = false;
@@ -109,9 +110,6 @@ struct Batch {
   std::optional<uint64_t> busy_threshold_ms = {};
 
   bool MayWrite() const { return std::ranges::any_of(statements, &Statement::MayWrite); }
-  bool HasScript() const {
-    return std::ranges::any_of(statements, [](const Statement& one) { return one.script.has_value(); });
-  }
 };
 
 /// What scripts need from their node. One per loop.

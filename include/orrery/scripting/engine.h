@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "orrery/base/packed_strings.h"
 #include "orrery/base/status.h"
 #include "orrery/resp/reply_writer.h"
 
@@ -101,16 +102,19 @@ class Run {
   /// For redis.acl_check_cmd; called inside Resume. Without it, every command is allowed.
   void SetPermissionCheck(std::function<Permission(Arguments command)> check);
   /// Runs to the next step. reply: one complete reply after kCall, else empty. REQUIRES: not after kDone.
-  [[nodiscard]] Step Resume(std::string_view reply = {});
+  [[nodiscard]] Step Resume(std::string reply = {});
 
   /// After kCall: the command's name and arguments, never empty. Valid until the next Resume.
   Arguments call() const;
+  /// After kCall: owns that call, unless a copy of it is cheap.
+  const SharedStringsPtr& shared_call() const;
   /// After kCall: true only if the script drops the reply, and expects no error.
   bool IgnoresReply() const;
   /// The protocol that the script has chosen with redis.setresp.
   resp::Protocol protocol() const;
   /// After kDone: one complete reply in the client's protocol. Valid as long as the run.
   std::string_view reply() const;
+  std::string TakeReply();
   /// After kDone: whether reply() passes on the error of a call. Error statistics count such an error only
   /// once.
   bool repeats_call_error() const;
@@ -142,8 +146,8 @@ class Engine {
 
   /// Whether Start, if called next, can do without the program's source.
   bool IsCached(const Program& program) const;
-  /// Prepares a run and copies the keys and arguments. The first Resume begins it. If the program does not
-  /// compile, that Resume returns kDone with the error.
+  /// Prepares a run. The first Resume begins it. If the program does not compile, that Resume returns kDone
+  /// with the error. The keys and arguments must stay valid until a Resume returns kCall or kDone.
   Run Start(const Program& program, Arguments keys, Arguments args, resp::Protocol client_protocol);
 
   /// These empty a cache and free its memory. Suspended runs continue unharmed.

@@ -14,11 +14,12 @@ namespace {
 
 constexpr size_t kWideScriptsMax = 1024;
 constexpr int kRunsUntilNextTry = 20;
-// More statements would keep the coordinator's loop busy for too long.
+// More statements or watched keys would keep the coordinator's loop busy for too long.
 constexpr size_t kSlotStatementsMax = 10'000;
-// More would take too long to copy. With a hold, the arguments travel as they are. But a script must copy
-// them anyway, and its calls are faster in its slot.
+// More would take too long to copy. With a hold, the arguments travel as they are.
 constexpr size_t kSlotArgumentBytesMax = size_t{4} << 20;
+// A script may bring more, because its calls are faster in its slot.
+constexpr size_t kSlotScriptArgumentBytesMax = size_t{32} << 20;
 // A longer source travels only if the coordinator asks for it.
 constexpr size_t kShortSourceBytes = 512;
 // Sending longer rights with each script would cost more than running it here.
@@ -62,11 +63,12 @@ void BatchRunner::Run(const SessionOptions& session, Batch batch, Dispatcher::Do
   const std::optional<SlotId> slot = LikelySlot(batch);
   const Away away = NoteAway(batch);
   if (!slot) return RunWithHolds(session, std::move(batch), away, std::move(done));
-  if (ArgumentBytes(batch.statements) > kSlotArgumentBytesMax && !batch.HasScript()) {
+  const bool has_script = away != running_scripts_.end();
+  if (ArgumentBytes(batch.statements) > (has_script ? kSlotScriptArgumentBytesMax : kSlotArgumentBytesMax)) {
     ORRERY_MARK("large batch takes a hold");
     return RunWithHolds(session, std::move(batch), away, std::move(done), slot);
   }
-  if (away != running_scripts_.end() && environment_.cluster.FeatureLevel() >= kWorkingLevel) {
+  if (has_script && environment_.cluster.FeatureLevel() >= kWorkingLevel) {
     batch.busy_threshold_ms = host_.busy_threshold_ms;
     away->recall = [this, slot = *slot] { Recall(slot); };
   }
@@ -75,7 +77,7 @@ void BatchRunner::Run(const SessionOptions& session, Batch batch, Dispatcher::Do
 
 BatchRunner::Away BatchRunner::NoteAway(const Batch& batch) {
   const auto first =
-      std::ranges::find_if(batch.statements, [](const Statement& one) { return one.script.has_value(); });
+      std::ranges::find_if(batch.statements, [](const Statement& one) { return one.script != nullptr; });
   if (first == batch.statements.end()) return running_scripts_.end();
   return running_scripts_.insert(
       running_scripts_.end(),
@@ -128,8 +130,9 @@ bool BatchRunner::MustStayHere(const Script& script) const {
 
 // The one slot of all keys that the batch declares, if there is one.
 std::optional<SlotId> BatchRunner::LikelySlot(const Batch& batch) {
+  if (std::max(batch.statements.size(), batch.watched.size()) > kSlotStatementsMax) return std::nullopt;
   std::optional<SlotId> common;
-  bool fits = batch.statements.size() <= kSlotStatementsMax;
+  bool fits = true;
   const auto use = [&](std::optional<SlotId> slot) {
     fits = fits && slot && (!common || common == slot);
     common = slot;
@@ -143,7 +146,7 @@ std::optional<SlotId> BatchRunner::LikelySlot(const Batch& batch) {
       continue;
     }
     if (MustStayHere(*statement.script)) return std::nullopt;
-    for (const std::string_view key : KeysOfScript(args)) use(SlotOf(key));
+    for (Args keys = KeysOfScript(args); fits && !keys.empty(); keys = keys.subspan(1)) use(SlotOf(keys[0]));
     if (wide_scripts_.empty()) continue;
     const auto wide = wide_scripts_.find(statement.script->Name());
     if (wide == wide_scripts_.end()) continue;
@@ -171,8 +174,11 @@ void BatchRunner::RunWithHolds(const SessionOptions& session, Batch batch, Away 
         return std::make_shared<HeldBatch>(&environment_, attempt, job);
       },
       [this, job, away, sole_slot, done = std::move(done)](replication::Response response) {
-        if (sole_slot && MayWorkWithoutAHold(response))
-          return RunInSlot(job->session, *sole_slot, SIZE_MAX, job->batch, away, done);
+        if (sole_slot && MayWorkWithoutAHold(response)) {
+          // `away` points into the job.
+          return RunInSlot(job->session, *sole_slot, SIZE_MAX, job->batch, away,
+                           [job, done](std::string reply) { done(std::move(reply)); });
+        }
         ForgetAway(away);
         std::string reply = TakeReplyOf(job->batch, std::move(response));
         job->ShowCalls();

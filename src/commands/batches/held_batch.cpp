@@ -50,7 +50,7 @@ void HeldBatch::Job::ShowCalls() {
 replication::Grouping HeldBatch::Job::Grouping() const {
   using enum replication::Grouping::Kind;
   const bool may_write = batch.MayWrite();
-  replication::Grouping grouping{.kind = batch.HasScript() ? kGuessing : kOneRound};
+  replication::Grouping grouping{.kind = has_script() ? kGuessing : kOneRound};
   if (!may_write) grouping.kind = kReads;
   bool may_share = batch.watched.empty() && !batch.started_ms;
   size_t words = 0, bytes = 0;
@@ -62,7 +62,9 @@ replication::Grouping HeldBatch::Job::Grouping() const {
     const auto args = ViewsOf(statement.args);
     if (statement.script) {
       may_share = may_share && grouping.kind == kGuessing;
-      for (const std::string_view key : KeysOfScript(args)) grouping.slots.push_back(SlotOf(key));
+      const Args keys = KeysOfScript(args);
+      for (const std::string_view key : keys.first(std::min(keys.size(), replication::Grouping::kSlotsMax)))
+        grouping.slots.push_back(SlotOf(key));
     } else if (const auto slot = Dispatcher::SoleSlot(*statement.spec, args)) {
       grouping.slots.push_back(*slot);
     } else {
@@ -103,8 +105,8 @@ bool HeldBatch::CheckWatchedKeys() {
 }
 
 bool HeldBatch::MayRunInPlace() const {
-  return std::ranges::none_of(job_->batch.statements, [](const Statement& statement) {
-    return statement.script || statement.spec->routing == RoutingPolicy::kCluster;
+  return !job_->has_script() && std::ranges::none_of(job_->batch.statements, [](const Statement& statement) {
+    return statement.spec->routing == RoutingPolicy::kCluster;
   });
 }
 
@@ -112,17 +114,17 @@ void HeldBatch::Continue() {
   if (!CheckWatchedKeys()) return;
   const size_t end = EndOfRound();
   if (end > next_) {
-    if (end < replies_.size()) return StartStatements(end);
+    if (end < end_) return StartStatements(end);
     return attempt().SubmitLast([this, end] { StartStatements(end); });
   }
   if (unanswered_ > 0) return;
-  next_ < replies_.size() ? StartStatements(next_ + 1) : Commit();
+  next_ < end_ ? StartStatements(next_ + 1) : Commit();
 }
 
 // The end of the single-slot commands that can be sent together now.
 size_t HeldBatch::EndOfRound() const {
   size_t end = next_;
-  for (size_t words = 0, bytes = 0; end < replies_.size(); ++end) {
+  for (size_t words = 0, bytes = 0; end < end_; ++end) {
     if (end - next_ == kStatementsPerRound || words >= kWordsPerRound || bytes >= kBytesPerRound) break;
     const Statement& statement = job_->batch.statements[end];
     if (statement.script || !Dispatcher::SoleSlot(*statement.spec, ViewsOf(statement.args))) break;
@@ -136,11 +138,11 @@ void HeldBatch::StartStatements(size_t end) {
   while (next_ < end) {
     ++unanswered_;
     const size_t index = next_++;
+    replies_.emplace_back();
     const Statement& statement = job_->batch.statements[index];
-    const auto args = ViewsOf(statement.args);
-    if (statement.script) return StartScript(statement, args);
+    if (statement.script) return StartScript(statement);
     Send(
-        *statement.spec, statement.db, statement.resp, args,
+        *statement.spec, statement.db, statement.resp, ViewsOf(statement.args),
         [this, index](std::string reply) { OnReply(index, std::move(reply)); }, statement.args.shared());
   }
 }
@@ -187,10 +189,10 @@ void HeldBatch::Commit() {
 
 // ---- scripts ----
 
-void HeldBatch::StartScript(const Statement& statement, Args args) {
+void HeldBatch::StartScript(const Statement& statement) {
   const Script& code = *statement.script;
   script_.emplace(*job_->host, &*shared_, scripting::Program{code.sha, *code.source, code.function},
-                  code.read_only, args, statement.db, statement.resp);
+                  code.read_only, script_args_.emplace(statement.args), statement.db, statement.resp);
   if (code.is_out_of_room) script_->RefuseGrowth();
   if (code.restriction != nullptr) {
     script_->Restrict(code.restriction, [host = job_->host, &code](const Refusal& refusal) {
@@ -202,7 +204,7 @@ void HeldBatch::StartScript(const Statement& statement, Args args) {
   cluster().Post([this] { ResumeScript({}); });
 }
 
-void HeldBatch::ResumeScript(std::string_view reply) {
+void HeldBatch::ResumeScript(std::string reply) {
   RunningScript& away = *job_->away;
   const bool was_killed =
       away.killed && away.statement == running_->statement && !ORRERY_MUTATION("killed-members-start-again");
@@ -217,7 +219,7 @@ void HeldBatch::ResumeScript(std::string_view reply) {
   }
   RefuseWaitersIfBusy();
   const uint64_t begun_ms = cluster().WallMs();
-  ScriptSession::Step step = script_->Resume(reply);
+  ScriptSession::Step step = script_->Resume(std::move(reply));
   while (step == ScriptSession::Step::kCall && TryDeferCall(begun_ms)) step = script_->Resume("+OK\r\n");
   if (step == ScriptSession::Step::kDone) return OnScriptDone();
   SendDeferred();
@@ -229,14 +231,14 @@ void HeldBatch::ResumeScript(std::string_view reply) {
 }
 
 void HeldBatch::OnScriptDone() {
-  if (!KeepReply(next_ - 1, std::string(script_->reply()))) return;
+  if (!KeepReply(next_ - 1, script_->TakeReply())) return;
   ForgetScript();
   if (job_->batch.is_pipeline) {
     shared_->clock.Reset();
-    if (cluster().WallMs() > attempt().instant_ms() + kPipelineMsMax) replies_.resize(next_);
+    if (cluster().WallMs() > attempt().instant_ms() + kPipelineMsMax) end_ = next_;
   }
   if (std::exchange(is_busy_, false)) attempt().RefuseWaiters({});
-  if (next_ == replies_.size() && !deferred_.empty()) {
+  if (next_ == end_ && !deferred_.empty()) {
     attempt().SubmitLast([this] { SendDeferred(); });
   } else {
     SendDeferred();
@@ -298,11 +300,13 @@ void HeldBatch::RunScriptCall() {
   const Args args = script_->args();
   NoteCallForMonitor();
   if (spec.routing != RoutingPolicy::kServer) {
-    return Send(spec, script_->db(), script_->resp(), args,
-                [this, sent_ms = cluster().WallMs()](std::string reply) {
-                  CountWait(sent_ms);
-                  OnCallReply(std::move(reply));
-                });
+    return Send(
+        spec, script_->db(), script_->resp(), args,
+        [this, sent_ms = cluster().WallMs()](std::string reply) {
+          CountWait(sent_ms);
+          OnCallReply(std::move(reply));
+        },
+        script_->shared_args());
   }
   const auto resume = [this](std::string reply) { OnCallReply(std::move(reply)); };
   SessionOptions session = job_->session;
@@ -317,7 +321,7 @@ void HeldBatch::RunScriptCall() {
 }
 
 void HeldBatch::OnCallReply(std::string reply) {
-  if (deferred_in_flight_ < kStatementsPerRound) return ResumeScript(reply);
+  if (deferred_in_flight_ < kStatementsPerRound) return ResumeScript(std::move(reply));
   call_reply_ = std::move(reply);
   AfterDeferred([this] { ResumeScript(std::exchange(call_reply_, {})); });
 }

@@ -35,6 +35,7 @@ class HeldBatch final : public TransactionScope {
     size_t unshown_bytes = 0;
     bool defers_calls = true;
 
+    bool has_script() const { return away != nullptr; }
     replication::Grouping Grouping() const;
     /// Sends the messages, unless the final reply shows that the batch has failed.
     void PublishIfCommitted(std::string_view reply);
@@ -42,14 +43,14 @@ class HeldBatch final : public TransactionScope {
   };
 
   HeldBatch(DispatchEnvironment* outside, replication::Attempt* own_attempt, std::shared_ptr<Job> job)
-      : TransactionScope(outside, own_attempt),
-        job_(std::move(job)),
-        replies_(job_->batch.statements.size()) {}
+      : TransactionScope(outside, own_attempt), job_(std::move(job)), end_(job_->batch.statements.size()) {
+    replies_.reserve(end_);
+  }
   ~HeldBatch() override { ForgetScript(); }
 
   void Start() override;
   bool MayRunInPlace() const override;
-  bool TakesGuesses() const override { return job_->batch.HasScript(); }
+  bool TakesGuesses() const override { return job_->has_script(); }
 
  private:
   void Continue();
@@ -65,8 +66,8 @@ class HeldBatch final : public TransactionScope {
   void Send(const CommandSpec& spec, uint8_t db, uint8_t protocol, Args args, Dispatcher::Done done,
             const SharedStringsPtr& shared = nullptr);
 
-  void StartScript(const Statement& statement, Args args);
-  void ResumeScript(std::string_view reply);
+  void StartScript(const Statement& statement);
+  void ResumeScript(std::string reply);
   void OnScriptDone();
   /// Returns false if the script must wait for its call's reply. begun_ms: when it last stopped waiting.
   bool TryDeferCall(uint64_t begun_ms);
@@ -83,14 +84,16 @@ class HeldBatch final : public TransactionScope {
   bool RunsFunction() const { return !running_->statement->script->function.empty(); }
 
   std::shared_ptr<Job> job_;
-  std::vector<std::string> replies_;
-  std::optional<ReplyJoiner> joiner_;  ///< once all replies have come
-  size_t next_watched_ = 0;            ///< the first watched key whose check has not left
-  size_t next_ = 0;                    ///< the first statement that has not started
+  size_t end_;                                              ///< of the statements that are to run
+  runtime::LazilyFreed<std::vector<std::string>> replies_;  ///< one for each statement that has started
+  std::optional<ReplyJoiner> joiner_;                       ///< once all replies have come
+  size_t next_watched_ = 0;  ///< the first watched key whose check has not left
+  size_t next_ = 0;          ///< the first statement that has not started
   size_t unanswered_ = 0;
   size_t reply_bytes_ = 0;
   size_t message_bytes_ = 0;
   std::optional<ScriptSession::Shared> shared_;  ///< from Start on
+  std::optional<ViewsOfArguments> script_args_;
   std::optional<ScriptSession> script_;
   std::list<RunningScript>::iterator running_;  ///< valid while there is a script
   bool is_busy_ = false;

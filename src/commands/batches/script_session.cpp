@@ -42,13 +42,12 @@ void ScriptSession::Restrict(std::shared_ptr<const Restriction> restriction,
   on_refusal_ = std::move(on_refusal);
 }
 
-ScriptSession::Step ScriptSession::Resume(std::string_view reply) {
+ScriptSession::Step ScriptSession::Resume(std::string reply) {
   for (int calls = 0; calls < kOwnRepliesPerSlice; ++calls) {
-    if (!own_reply_.empty()) reply = own_reply_;
+    if (!own_reply_.empty()) reply = std::exchange(own_reply_, {});
     if (spec_ != nullptr && host_.on_call) host_.on_call(*spec_, reply);
-    const Step step = run_.Resume(reply);
+    const Step step = run_.Resume(std::exchange(reply, {}));
     spec_ = nullptr;
-    own_reply_.clear();
     if (step != Step::kCall) return step;
     resp::ReplyWriter writer(&own_reply_, run_.protocol());
     if (const std::string_view error = Resolve(); !error.empty()) {

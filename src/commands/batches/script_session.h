@@ -48,14 +48,14 @@ class ScriptSession {
     uint32_t databases = 0;  ///< the setting that applies to the client
   };
 
-  /// args: as in Statement.
+  /// args: as in Statement. They must outlive the session.
   ScriptSession(const ScriptHost& host, Shared* shared, const scripting::Program& program, bool read_only,
                 Args args, uint8_t db, uint8_t resp);
   ScriptSession(const ScriptSession&) = delete;
   ScriptSession& operator=(const ScriptSession&) = delete;
 
   /// Runs to the next step. reply: the reply to the last kCall, otherwise empty.
-  [[nodiscard]] Step Resume(std::string_view reply = {});
+  [[nodiscard]] Step Resume(std::string reply = {});
   /// Makes `denyoom` commands fail until the script has written. After that, it must be able to finish.
   void RefuseGrowth() { refuses_growth_ = true; }
   /// Lets the script make only the calls that these rights allow. Call it before the first Resume.
@@ -67,6 +67,10 @@ class ScriptSession {
   // After kCall.
   const CommandSpec& spec() const { return *spec_; }
   Args args() const { return args_; }
+  /// Owns the args, unless a copy of them is cheap or the session has changed them.
+  const SharedStringsPtr& shared_args() const {
+    return args_.data() == run_.call().data() ? run_.shared_call() : kNotShared;
+  }
   /// Without what the session has added.
   Args written_args() const { return args_.first(run_.call().size()); }
   bool IgnoresReply() const { return run_.IgnoresReply(); }
@@ -75,6 +79,7 @@ class ScriptSession {
 
   /// After kDone or Abort.
   std::string_view reply() const { return run_.reply(); }
+  std::string TakeReply() { return run_.TakeReply(); }
 
  private:
   /// Returns the error if the script may not make this call.

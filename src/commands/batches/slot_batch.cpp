@@ -99,10 +99,11 @@ class SlotBatch {
     writer->Raw(reply);
   }
 
-  std::string_view RunCommand(uint8_t db, uint8_t protocol, Args args) {
+  std::string_view RunCommand(uint8_t db, uint8_t protocol, Args args,
+                              const SharedStringsPtr& shared = nullptr) {
     command_.db = db;
     command_.resp = protocol;
-    command_.args.Assign(args);
+    command_.args.Assign(args, shared);
     command_reply_.clear();
     RunInnerCommand(&commands_, command_, &transaction_, &command_reply_);
     return command_reply_;
@@ -117,24 +118,22 @@ class SlotBatch {
     bool was_refused = false;
     if (!statement.rights.empty())
       script.Restrict(RestrictionOf(statement.rights, host_), [&](const Refusal&) { was_refused = true; });
-    std::string_view reply;
+    command_reply_.clear();
     budget_.BeginScript(BusyError(!statement.program.function.empty()));
     // After a failed read, the last reply may be incomplete.
     while (transaction_.status().ok() && budget_.MayGoOn()) {
-      const ScriptSession::Step step = script.Resume(reply);
+      const ScriptSession::Step step = script.Resume(std::exchange(command_reply_, {}));
       if (was_refused) return false;
       switch (step) {
         case ScriptSession::Step::kDone:
           budget_.EndScript();
-          writer->Raw(script.reply());
+          AddReply(script.reply(), writer);
           return true;
         case ScriptSession::Step::kPaused:
-          reply = {};
           budget_.OnPaused();
           break;
         case ScriptSession::Step::kCall:
           if (!RunCall(script)) return false;
-          reply = command_reply_;
           break;
       }
     }
@@ -143,7 +142,7 @@ class SlotBatch {
 
   bool RunCall(const ScriptSession& script) {
     if (Dispatcher::SoleSlot(script.spec(), script.args()) != command_.slot) return TryPublish(script);
-    RunCommand(script.db(), script.resp(), script.args());
+    RunCommand(script.db(), script.resp(), script.args(), script.shared_args());
     return (script.spec().flags & kReadonly) != 0 || !HasChangedTooMuch();
   }
 

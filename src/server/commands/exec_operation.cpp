@@ -8,11 +8,12 @@
 #include "server/clients/refusal_record.h"
 #include "server/commands/handler_tools.h"
 #include "server/scripts/batch_pipeline.h"
-#include "server/scripts/script_resolver.h"
 
 namespace orrery::server {
 namespace {
 
+constexpr size_t kCommandsPerTurn = 4096;
+constexpr size_t kReplyBytesPerTurn = size_t{4} << 20;
 constexpr size_t kOkBytes = std::string_view("+OK\r\n").size();
 constexpr size_t kQueuedBytes = std::string_view("+QUEUED\r\n").size();
 
@@ -34,22 +35,47 @@ void AnticipateOptions(const CommandEntry& entry, commands::Args args, uint32_t 
 
 }  // namespace
 
-void ExecOperation::Start(const WatchList& watched) {
-  commands::Batch batch{MakeStatements(), watched.Keys(), true, &client_.session().written.All(), &messages_};
-  if (batch.statements.empty() && batch.watched.empty()) return OnBatchReply("*0\r\n");
+ExecOperation::ExecOperation(Worker* worker, ClientConnection* client, CommandQueue queue, ReplyTicket ticket)
+    : worker_(*worker),
+      client_(*client),
+      queue_(std::move(queue)),
+      ticket_(std::move(ticket)),
+      options_(client->session().options()),
+      restriction_(client->session().restriction()),
+      scripts_(&worker->scripts(), worker->following().RefusesWrites(), worker->node().IsOutOfRoom()),
+      started_us_(client->started_us()) {
+  batch_.statements.reserve(queue_.size());
+}
+
+void ExecOperation::Start(WatchList watched) {
+  watched_ = std::move(watched);
+  if (std::max(queue_.size(), watched_.size()) > kCommandsPerTurn) scripts_.KeepCode(worker_.loop().WallMs());
+  PrepareBatch();
+}
+
+void ExecOperation::PrepareBatch() {
+  watched_.MoveSome(kCommandsPerTurn, &batch_.watched);
+  for (const size_t end = std::min(next_prepared_ + kCommandsPerTurn, queue_.size()); next_prepared_ < end;)
+    AddStatement(next_prepared_++);
+  if (watched_.size() > 0 || next_prepared_ < queue_.size())
+    return worker_.loop().Post([self = shared_from_this()] { self->PrepareBatch(); });
+  if (batch_.statements.empty() && batch_.watched.empty()) return OnBatchReply("*0\r\n");
+  batch_.is_exec = true;
+  batch_.written = &client_.session().written.All();
+  batch_.messages = &messages_;
   HoldOutput();
   worker_.runner().RunBatch(
-      std::move(batch), client_.session().caller(),
+      std::move(batch_), client_.session().caller(),
       [self = shared_from_this()](std::string reply) { self->OnBatchReply(std::move(reply)); });
 }
 
 void ExecOperation::StartInPipeline() {
   BatchPipeline& pipeline = PipelineOf(&worker_, &client_);
-  std::vector<commands::Statement> statements = MakeStatements();
-  if (statements.empty()) return OnBatchReply("*0\r\n");
+  for (size_t i = 0; i < queue_.size(); ++i) AddStatement(i);
+  if (batch_.statements.empty()) return OnBatchReply("*0\r\n");
   if (pipeline.empty()) HoldOutput();
   pipeline.AddTransaction(
-      std::move(statements), client_.session().caller(),
+      std::move(batch_.statements), client_.session().caller(),
       [self = shared_from_this()](std::string reply) { self->OnBatchReply(std::move(reply)); });
 }
 
@@ -59,38 +85,34 @@ void ExecOperation::HoldOutput() {
   client_.HoldOutput(kOkBytes + kQueuedBytes * queue_.size());
 }
 
-std::vector<commands::Statement> ExecOperation::MakeStatements() {
-  std::vector<commands::Statement> statements;
-  statements.reserve(queue_.size());
-  commands::SessionOptions options = client_.session().options();
-  ScriptResolver scripts(&worker_.scripts(), worker_.following().RefusesWrites(),
-                         worker_.node().IsOutOfRoom());
-  for (size_t i = 0; i < queue_.size(); ++i) {
-    const CommandEntry& entry = queue_.entry(i);
-    const commands::Args args = queue_.Arguments(i);
-    if (RefuseWithoutRights(i, args, options.db)) continue;
-    if (IsNodeCommand(entry, client_.session().face)) {
-      AnticipateOptions(entry, args, worker_.config().databases, &options);
-      scripts.Anticipate(entry, args, worker_.loop().WallMs());
-    } else if (entry.script == ScriptKind::kNone) {
-      statements.push_back(
-          {entry.spec, options.db, options.resp, replication::Arguments(args, queue_.shared(i))});
-    } else if (auto statement = scripts.Resolve(entry, args, options, queue_.shared(i)); statement.ok()) {
-      client_.session().PassRightsTo(&*statement);
-      statements.push_back(std::move(*statement));
-    } else {
-      resp::ReplyWriter(&errors_[i]).Error(statement.status().message());
-    }
+void ExecOperation::AddStatement(size_t index) {
+  const CommandEntry& entry = queue_.entry(index);
+  const commands::Args args = queue_.Arguments(index);
+  if (RefuseWithoutRights(index, args)) return;
+  if (client_.session().tracking.is_on)
+    worker_.tracking().BeforeStatement({client_, entry, args, 0, {}, queue_.shared(index)});
+  if (IsNodeCommand(entry, client_.session().face)) {
+    AnticipateOptions(entry, args, worker_.config().databases, &options_);
+    scripts_.Anticipate(entry, args, worker_.loop().WallMs());
+  } else if (entry.script == ScriptKind::kNone) {
+    batch_.statements.push_back(
+        {entry.spec, options_.db, options_.resp, replication::Arguments(args, queue_.shared(index))});
+  } else if (auto statement = scripts_.Resolve(entry, args, options_, queue_.shared(index)); statement.ok()) {
+    statement->script->restriction = restriction_;
+    statement->script->client_id = client_.id();
+    batch_.statements.push_back(std::move(*statement));
+  } else {
+    resp::ReplyWriter(&errors_[index]).Error(statement.status().message());
   }
-  return statements;
 }
 
 // The user may have changed since the command was queued.
-bool ExecOperation::RefuseWithoutRights(size_t index, commands::Args args, uint8_t db) {
-  const Session& session = client_.session();
-  const auto refusal = session.CheckRights(*queue_.entry(index).spec, args, db);
+bool ExecOperation::RefuseWithoutRights(size_t index, commands::Args args) {
+  if (restriction_ == nullptr) return false;
+  const auto refusal =
+      commands::CheckRights(restriction_->rights, *queue_.entry(index).spec, args, options_.db);
   if (!refusal) return false;
-  RecordRefusal(worker_, &client_, "multi", *session.restriction(), *refusal);
+  RecordRefusal(worker_, &client_, "multi", *restriction_, *refusal);
   resp::ReplyWriter(&errors_[index]).Error(refusal->ErrorInExec());
   return true;
 }
@@ -104,15 +126,24 @@ void ExecOperation::OnBatchReply(std::string reply) {
   const uint64_t batch_us = worker_.loop().MonotonicUs() - started_us_;
   statement_us_ = batch_us / std::max<uint64_t>(statement_replies_->count(), 1);
   if (!has_only_batch_reply_ && !client_.session().replies_off) {
-    reply_.reserve(batch_reply_.size());
+    constexpr size_t kUsualNodeReplyBytes = 256;
+    reply_.reserve(batch_reply_.size() +
+                   kUsualNodeReplyBytes * (queue_.size() - statement_replies_->count()));
     resp::ReplyWriter(&reply_).Array(queue_.size());
   }
   Continue();
 }
 
 void ExecOperation::Continue() {
-  while (next_ < queue_.size()) {
-    if (const auto error = errors_.find(next_); error != errors_.end()) {
+  const size_t last_of_turn = next_ + kCommandsPerTurn;
+  const size_t last_byte_of_turn = reply_.size() + kReplyBytesPerTurn;
+  while (next_ < queue_.size() || !uncopied_.empty()) {
+    if (next_ == last_of_turn || reply_.size() >= last_byte_of_turn)
+      return worker_.loop().Post([self = shared_from_this()] { self->Continue(); });
+    if (!uncopied_.empty()) {
+      reply_ += uncopied_.substr(0, kReplyBytesPerTurn);
+      uncopied_.remove_prefix(std::min(uncopied_.size(), kReplyBytesPerTurn));
+    } else if (const auto error = errors_.find(next_); error != errors_.end()) {
       AddReply(error->second, 0);
     } else if (!time_reply_.empty() && queue_.entry(next_).Is(commands::Role::kTime)) {
       AddReply(time_reply_, 0);
@@ -136,9 +167,10 @@ void ExecOperation::PublishMessagesOf(size_t statement) {
 void ExecOperation::RunOnNode() {
   started_us_ = worker_.loop().MonotonicUs();
   RunNested(worker_, &client_, client_.session(), queue_.entry(next_), queue_.Arguments(next_),
-            [this, self = shared_from_this()](const std::string& reply) {
+            [this, self = shared_from_this()](std::string reply) {
               if (queue_.entry(next_).Is(commands::Role::kTime)) time_reply_ = reply;
-              AddReply(reply, worker_.loop().MonotonicUs() - started_us_);
+              node_reply_ = std::move(reply);
+              AddReply(node_reply_, worker_.loop().MonotonicUs() - started_us_);
               Continue();
             });
 }
@@ -153,7 +185,7 @@ void ExecOperation::AddReply(std::string_view reply, uint64_t duration_us) {
   if (HotKeys& hot_keys = worker_.state().hot_keys; hot_keys.is_on())
     hot_keys.Record(worker_.index(), KeyedCallOf(queue_.entry(next_), args), duration_us, reply.size());
   if (queue_.entry(next_).Has(commands::kDropsClientCaches)) has_flushed_ = true;
-  if (!has_only_batch_reply_ && !client_.session().replies_off) reply_ += reply;
+  if (!has_only_batch_reply_ && !client_.session().replies_off) uncopied_ = reply;
   ++next_;
 }
 

@@ -8,30 +8,28 @@
 #include <utility>
 
 #include "orrery/resp/reply_scanner.h"
+#include "server/scripts/script_resolver.h"
 #include "server/worker/server_call.h"
 
 namespace orrery::server {
 
 /// One EXEC. The queued data commands and scripts run first, as one batch. The commands that the node answers
 /// itself cannot be undone, so they run in order once the batch has committed. The client gets all replies in
-/// queue order. Owned by its callbacks, on the client's loop.
+/// queue order. A long queue takes several turns, both before and after the batch. Owned by its callbacks, on
+/// the client's loop.
 class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
  public:
-  ExecOperation(Worker* worker, ClientConnection* client, CommandQueue queue, ReplyTicket ticket)
-      : worker_(*worker),
-        client_(*client),
-        queue_(std::move(queue)),
-        ticket_(std::move(ticket)),
-        started_us_(client->started_us()) {}
+  ExecOperation(Worker* worker, ClientConnection* client, CommandQueue queue, ReplyTicket ticket);
 
-  void Start(const WatchList& watched);
+  void Start(WatchList watched);
   /// REQUIRES: MultiState::IsPlain(). No command then runs on the node, so the EXEC ends with its batch.
   void StartInPipeline();
 
  private:
-  std::vector<commands::Statement> MakeStatements();
+  void PrepareBatch();
+  void AddStatement(size_t index);
   void HoldOutput();
-  bool RefuseWithoutRights(size_t index, commands::Args args, uint8_t db);
+  bool RefuseWithoutRights(size_t index, commands::Args args);
   void OnBatchReply(std::string reply);
   void Continue();
   void PublishMessagesOf(size_t statement);
@@ -43,6 +41,14 @@ class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
   ClientConnection& client_;
   CommandQueue queue_;
   ReplyTicket ticket_;
+  // Until the batch has left.
+  WatchList watched_;
+  commands::Batch batch_;
+  size_t next_prepared_ = 0;
+  commands::SessionOptions options_;                                ///< of that command
+  const std::shared_ptr<const commands::Restriction> restriction_;  ///< the same for all commands
+  ScriptResolver scripts_;
+
   std::map<size_t, std::string> errors_;  ///< replies of commands that cannot start, by queue index
   commands::ScriptMessages messages_;
   std::string batch_reply_;
@@ -54,7 +60,9 @@ class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
   bool has_only_batch_reply_ = false;  ///< which then needs no copy in reply_
   bool has_flushed_ = false;           ///< and tracking clients do not know yet
   std::string time_reply_;             ///< of the first TIME, which all later ones repeat
+  std::string node_reply_;             ///< of the last node command
   std::string reply_;
+  std::string_view uncopied_;  ///< the part of the last command's reply that reply_ lacks
 };
 
 }  // namespace orrery::server

@@ -15,8 +15,7 @@ void CallScript(ServerCall& call) {
   Session& session = call.session();
   auto statement = ScriptResolver(&call.worker.scripts(), call.worker.following().RefusesWrites(),
                                   call.worker.node().IsOutOfRoom())
-                       .Resolve(call.entry, call.args, session.options(),
-                                call.is_nested() ? kNotShared : call.command->shared_args);
+                       .Resolve(call.entry, call.args, session.options(), call.shared_args());
   if (!statement.ok()) return call.reply.Error(statement.status().message());
   session.PassRightsTo(&*statement);
   const Config& config = call.worker.config();

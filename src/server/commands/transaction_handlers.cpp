@@ -44,7 +44,7 @@ void Exec(ServerCall& call) {
                                            std::move(ticket));
   };
   if (multi.IsPlain()) return operation(call.DeferToPipeline())->StartInPipeline();
-  operation(call.Defer())->Start(multi.watched);
+  operation(call.Defer())->Start(std::move(multi.watched));
 }
 
 /// Asks for the versions of the keys, a few at a time, so that other clients need not wait for all of them.
@@ -56,13 +56,13 @@ class WatchOperation : public std::enable_shared_from_this<WatchOperation> {
         client_(call->client()),
         session_(call->session()),
         ticket_(call->Defer()),
-        keys_(call->args.subspan(1)) {}
+        args_(call->args, call->shared_args()) {}
 
   void Continue() {
     constexpr size_t kKeysAtOnce = 256;
-    if (!error_.empty() || client_.closed()) next_ = keys_.size();
-    for (; next_ < keys_.size() && in_flight_ < kKeysAtOnce; ++next_, ++in_flight_) {
-      runner_.Watch(keys_[next_], session_.caller(),
+    if (!error_.empty() || client_.closed()) next_ = args_.size();
+    for (; next_ < args_.size() && in_flight_ < kKeysAtOnce; ++next_, ++in_flight_) {
+      runner_.Watch(args_[next_], session_.caller(),
                     [self = shared_from_this(), key = next_](const std::string& version) {
                       self->OnVersion(key, version);
                     });
@@ -77,7 +77,7 @@ class WatchOperation : public std::enable_shared_from_this<WatchOperation> {
       session_.multi.watch_failed = true;
       error_ = version;
     } else {
-      session_.multi.watched.Add(session_.db, std::string(keys_[key]), version);
+      session_.multi.watched.Add(session_.db, std::string(args_[key]), version);
     }
     Continue();
   }
@@ -86,8 +86,8 @@ class WatchOperation : public std::enable_shared_from_this<WatchOperation> {
   const ClientConnection& client_;
   Session& session_;
   const ReplyTicket ticket_;
-  const replication::Arguments keys_;
-  size_t next_ = 0;
+  const replication::Arguments args_;
+  size_t next_ = 1;
   size_t in_flight_ = 0;
   std::string error_;
 };

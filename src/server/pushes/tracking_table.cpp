@@ -1,9 +1,9 @@
 #include "server/pushes/tracking_table.h"
 
 #include <algorithm>
+#include <unordered_map>
 #include <utility>
 
-#include "orrery/commands/command_keys.h"
 #include "server/pushes/invalidation.h"
 
 namespace orrery::server {
@@ -11,6 +11,7 @@ namespace {
 
 // Beyond this, naming every cached key would take too much time and memory.
 constexpr size_t kNamedItemsMax = 1'000'000;
+constexpr size_t kKeysPerStep = 4096;
 
 // Like std::erase_if, which takes only standard containers.
 template <typename Ids, typename Predicate>
@@ -26,20 +27,19 @@ bool MayFillCache(const CommandEntry& entry) {
 
 }  // namespace
 
-void TrackingTable::BeforeCommand(ClientConnection& client, const CommandEntry& entry, commands::Args args) {
-  Session& session = client.session();
+void TrackingTable::BeforeCommand(const ClientCommand& command) {
+  Session& session = command.client.session();
   TrackingState& tracking = session.tracking;
-  session.tracker.caches = false;
-  if (tracking.broadcast) return;
-  if (entry.Has(commands::kKeepsCachingChoice)) return;
-  bool caches = std::exchange(tracking.has_opted, false) == tracking.opt_in;
-  if (caches) AddKeys(client, entry, args);
-  if (!entry.Is(commands::Role::kExec)) return;
-  CommandQueue& queue = session.multi.queue;
-  for (size_t i = 0; i < queue.size(); ++i) {
-    caches = caches || (tracking.opt_in && queue.entry(i).Is(commands::Role::kClientCaching));
-    if (caches) AddKeys(client, queue.entry(i), queue.Arguments(i));
-  }
+  session.tracker.caches = tracking.caches_command = false;
+  if (tracking.broadcast || command.entry.Has(commands::kKeepsCachingChoice)) return;
+  tracking.caches_command = std::exchange(tracking.has_opted, false) == tracking.opt_in;
+  if (tracking.caches_command) AddKeys(command);
+}
+
+void TrackingTable::BeforeStatement(const ClientCommand& command) {
+  TrackingState& tracking = command.client.session().tracking;
+  if (tracking.opt_in && command.entry.Is(commands::Role::kClientCaching)) tracking.caches_command = true;
+  if (tracking.caches_command) AddKeys(command);
 }
 
 void TrackingTable::AfterRejection(Session* session, const CommandEntry* entry) {
@@ -47,11 +47,37 @@ void TrackingTable::AfterRejection(Session* session, const CommandEntry* entry) 
   if (!keeps_choice && !session->multi.is_open) session->tracking.has_opted = false;
 }
 
-void TrackingTable::AddKeys(ClientConnection& client, const CommandEntry& entry, commands::Args args) {
-  if (!MayFillCache(entry)) return;
-  client.session().tracker.caches = client.session().tracking.may_have_cache = true;
-  for (commands::CallKeyWalk walk(*entry.spec, args); walk.valid(); walk.Next())
-    Add(args[walk.position()], client.id());
+void TrackingTable::AddKeys(const ClientCommand& command) {
+  if (!MayFillCache(command.entry)) return;
+  Session& session = command.client.session();
+  session.tracker.caches = session.tracking.may_have_cache = true;
+  commands::CallKeyWalk walk(*command.entry.spec, command.args);
+  do {
+    AddSome(session.client_id, command.args, &walk);
+  } while (walk.valid() && command.shared_args == nullptr);
+  if (!walk.valid()) return;
+  wide_reads_.push_back({session.client_id, command.shared_args, walk});
+  ScheduleStep();
+}
+
+void TrackingTable::AddSome(uint64_t client, commands::Args args, commands::CallKeyWalk* walk) {
+  for (size_t left = kKeysPerStep; left > 0 && walk->valid(); --left, walk->Next())
+    Add(args[walk->position()], client);
+}
+
+void TrackingTable::ScheduleStep() {
+  if (next_step_ == runtime::kNoTimer) next_step_ = context_.loop().After(0, [this] { Step(); });
+}
+
+void TrackingTable::Step() {
+  next_step_ = runtime::kNoTimer;
+  if (!wide_reads_.empty()) {
+    WideRead& read = wide_reads_.front();
+    AddSome(read.client, read.args->strings, &read.rest);
+    if (!read.rest.valid() || clients_.Find(read.client) == nullptr) wide_reads_.pop_front();
+  }
+  Trim();
+  if (!wide_reads_.empty()) ScheduleStep();
 }
 
 void TrackingTable::Add(std::string_view key, uint64_t client) {
@@ -90,8 +116,16 @@ void TrackingTable::OnKeyChanges(std::span<const messaging::KeyChange> changes) 
   for (const messaging::KeyChange& change : changes) {
     const auto entry = change.by_prefix ? readers_.end() : readers_.find(change.key);
     if (entry != readers_.end()) InvalidateReaders(entry, change.writer);
+    if (!change.by_prefix) InvalidateWideReads(change);
   }
   InvalidatePrefixes(changes);
+}
+
+void TrackingTable::InvalidateWideReads(const messaging::KeyChange& change) {
+  for (const WideRead& read : wide_reads_) {
+    ClientConnection* client = clients_.Find(read.client);
+    if (client != nullptr && client->session().tracking.is_on) SendInvalidation(*client, {&change.key, 1});
+  }
 }
 
 void TrackingTable::InvalidateReaders(Readers::iterator entry, uint64_t writer) {
@@ -141,7 +175,8 @@ void TrackingTable::Clear() {
 // After a failure, we name the keys where we can. node-redis 5 does not apply the null invalidation to its
 // reads in flight, and would keep their values for good.
 void TrackingTable::DropCaches(messaging::DropCause cause) {
-  const bool names_keys = cause == messaging::DropCause::kFailure && items_ <= kNamedItemsMax;
+  const bool names_keys =
+      cause == messaging::DropCause::kFailure && items_ <= kNamedItemsMax && wide_reads_.empty();
   std::unordered_map<uint64_t, std::vector<std::string_view>> keys_by_client;
   if (names_keys) {
     for (const auto& [key, ids] : readers_) {
@@ -170,12 +205,12 @@ void TrackingTable::Trim() {
   if (subscribers_.topics(TopicKind::kCaches).empty()) return Clear();
   const uint64_t limit = context_.config().tracking_table_max_keys;
   const uint64_t share = limit / clients_.all().lists.size();
-  while (limit != 0 && readers_.size() > share && all_.keys > limit) {
-    next_victim_ = (next_victim_ + 1) % readers_.bucket_count();
-    const auto victim = readers_.begin(next_victim_);
-    if (victim != readers_.end(next_victim_)) InvalidateReaders(readers_.find(victim->first), 0);
-    // Keeps the search for victims short after the limit was lowered.
-    if (readers_.bucket_count() > 16 * (readers_.size() + 1)) readers_.rehash(0);
+  for (size_t victims = 0; limit != 0 && readers_.size() > share && all_.keys > limit; ++victims) {
+    if (victims == kKeysPerStep) return ScheduleStep();
+    auto victim = readers_.upper_bound(last_victim_);
+    if (victim == readers_.end()) victim = readers_.begin();
+    last_victim_ = victim->first;
+    InvalidateReaders(victim, 0);
   }
 }
 

@@ -15,9 +15,10 @@ constexpr size_t kGroupBytesMax = size_t{256} << 10;
 
 using Slots = absl::InlinedVector<SlotId, 16>;
 
-/// Sorted, and without repetitions.
+/// Sorted, and without repetitions. Empty for a batch that is too large to run beside others.
 Slots DeclaredSlots(const std::vector<commands::Statement>& statements) {
   Slots slots;
+  if (commands::ArgumentBytes(statements) > kGroupBytesMax) return slots;
   for (const commands::Statement& statement : statements) {
     const auto args = commands::ViewsOf(statement.args);
     if (statement.script) {

@@ -23,10 +23,12 @@ Status CheckKeyCount(commands::Args args, const char* not_a_number) {
   return *count < 0 ? Status::Invalid("ERR Number of keys can't be negative") : Status::Ok();
 }
 
-/// Leaves out the source of an EVAL, which the statement carries anyway.
+/// Leaves out the source of an EVAL, which the statement carries anyway. But that copies the table of the
+/// arguments, so a short source stays beside a long table.
 replication::Arguments StatementArguments(ScriptKind kind, commands::Args args,
                                           const SharedStringsPtr& shared) {
-  if (kind != ScriptKind::kSource) return replication::Arguments(args, shared);
+  if (kind != ScriptKind::kSource || (shared != nullptr && args[1].size() < args.size()))
+    return replication::Arguments(args, shared);
   std::vector<std::string_view> words(args.begin(), args.end());
   words[1] = "";
   return replication::Arguments(words, shared);
@@ -51,7 +53,8 @@ Result<commands::Statement> ScriptResolver::Resolve(const CommandEntry& entry, c
   script.is_out_of_room = is_out_of_room_ && !script.read_only && !flags->allow_oom;
   if (script.is_out_of_room && flags->declared) return Status::Invalid(std::string(commands::kOutOfRoom));
   return commands::Statement{entry.spec, options.db, options.resp,
-                             StatementArguments(entry.script, args, shared), std::move(script)};
+                             StatementArguments(entry.script, args, shared),
+                             std::make_shared<commands::Script>(std::move(script))};
 }
 
 Result<scripting::Flags> ScriptResolver::FindScript(ScriptKind kind, commands::Args args,
@@ -68,6 +71,7 @@ Result<scripting::Flags> ScriptResolver::FindScript(ScriptKind kind, commands::A
   const auto expected = expected_scripts_.find(script->sha);
   script->source = expected != expected_scripts_.end() ? expected->second : registry_.FindScript(script->sha);
   if (script->source == nullptr) return NoScript();
+  if (keeps_code_) expected_scripts_.try_emplace(script->sha, script->source);
   return registry_.engine().CheckScript(script->sha, *script->source);
 }
 
@@ -78,6 +82,11 @@ Result<scripting::Flags> ScriptResolver::FindFunction(commands::Args args, comma
   if (Status s = CheckKeyCount(args, "ERR Bad number of keys provided"); !s.ok()) return s;
   *script = {function->library->sha, function->library->source, function->info->name};
   return function->info->flags;
+}
+
+void ScriptResolver::KeepCode(uint64_t now_ms) {
+  keeps_code_ = true;
+  if (!expected_changes_) expected_changes_.emplace(&registry_, now_ms);
 }
 
 // The commands report their own errors when they run.

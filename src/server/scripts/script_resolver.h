@@ -26,6 +26,9 @@ class ScriptResolver {
   /// Inside MULTI, SCRIPT LOAD and changes of libraries run only after the batch. This lets the statements
   /// that follow them find the right code. Ignores other commands.
   void Anticipate(const CommandEntry& entry, commands::Args args, uint64_t now_ms);
+  /// Call this if the batch is resolved over several turns. Its statements then find the same code, whatever
+  /// other clients change or flush meanwhile.
+  void KeepCode(uint64_t now_ms);
 
  private:
   Result<scripting::Flags> FindScript(ScriptKind kind, commands::Args args, commands::Script* script);
@@ -34,6 +37,7 @@ class ScriptResolver {
   ScriptRegistry& registry_;
   bool refuses_writes_;
   bool is_out_of_room_;
+  bool keeps_code_ = false;
   std::map<std::string, ScriptSource> expected_scripts_;  ///< by SHA1
   std::optional<LibraryChanges> expected_changes_;
 };

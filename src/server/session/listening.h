@@ -35,9 +35,10 @@ struct TrackingState {
   bool opt_out = false;
   bool no_loop = false;
   bool is_redirect_broken = false;
-  bool has_opted = false;      ///< CLIENT CACHING applies to the next command
-  bool may_have_cache = true;  ///< false after an order to drop the cache, until the next read
-  uint64_t redirect = 0;       ///< the client that gets the invalidations; 0: this one
+  bool has_opted = false;       ///< CLIENT CACHING applies to the next command
+  bool caches_command = false;  ///< the client may cache what its current command reads
+  bool may_have_cache = true;   ///< false after an order to drop the cache, until the next read
+  uint64_t redirect = 0;        ///< the client that gets the invalidations; 0: this one
 
   /// As CLIENT GETREDIR shows it.
   int64_t shown_redirect() const { return is_on ? static_cast<int64_t>(redirect) : -1; }

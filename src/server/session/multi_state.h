@@ -14,7 +14,7 @@
 
 namespace orrery::server {
 
-/// The commands between MULTI and EXEC. Short ones have their arguments in one buffer, so queueing rarely
+/// The commands between MULTI and EXEC. Short ones share buffers for their arguments, so queueing rarely
 /// allocates. The others have buffers of their own, which need no copy for the EXEC.
 class CommandQueue {
  public:
@@ -28,20 +28,22 @@ class CommandQueue {
   /// Null for a short command.
   const SharedStringsPtr& shared(size_t index) const;
   /// What counts against `client-query-buffer-limit`.
-  size_t bytes() const;
+  size_t bytes() const { return commands_.size() * sizeof(Queued) + word_bytes_; }
   size_t memory_bytes() const { return bytes() + table_bytes_; }
 
  private:
   struct Queued {
     const CommandEntry* entry;
-    size_t index;       ///< of its first word, or of its entry in shared_
-    size_t word_count;  ///< 0 if it has such an entry
+    size_t index;         ///< of its first word, or of its entry in shared_
+    uint32_t word_count;  ///< 0 if it has such an entry
+    uint32_t buffer;      ///< the number of full buffers before that of its words
   };
 
   std::vector<Queued> commands_;
   replication::Arguments words_;
-  std::vector<SharedStringsPtr> shared_;
-  size_t shared_bytes_ = 0;
+  std::vector<replication::Arguments> full_buffers_;  ///< moving a large one would take too long
+  runtime::LazilyFreed<std::vector<SharedStringsPtr>> shared_;
+  size_t word_bytes_ = 0;
   size_t table_bytes_ = 0;  ///< of the views in shared_
   std::vector<std::string_view> views_;
 };
@@ -50,13 +52,14 @@ class CommandQueue {
 class WatchList {
  public:
   void Add(uint8_t db, std::string key, std::string version);
-  std::vector<commands::WatchedKey> Keys() const;
+  /// Moves up to this many keys to the end of the list.
+  void MoveSome(size_t count, std::vector<commands::WatchedKey>* keys);
 
   size_t size() const { return versions_.size(); }
   size_t memory_bytes() const { return bytes_; }
 
  private:
-  std::map<std::pair<uint8_t, std::string>, std::string> versions_;
+  runtime::LazilyFreed<std::map<std::pair<uint8_t, std::string>, std::string>> versions_;
   size_t bytes_ = 0;
 };
 

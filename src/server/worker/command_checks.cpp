@@ -195,7 +195,7 @@ CheckResult ShowToMonitors(const Candidate& c) {
 
 CheckResult TrackReads(const Candidate& c) {
   if (c.session.face == Face::kCluster) c.worker.tracking().NoteReadSlots(c.client, c.entry, c.args);
-  if (c.session.tracking.is_on) c.worker.tracking().BeforeCommand(c.client, c.entry, c.args);
+  if (c.session.tracking.is_on) c.worker.tracking().BeforeCommand(c);
   return kRun;
 }
 

@@ -36,6 +36,8 @@ struct ServerCall {
 
   /// Call this instead of writing to `reply` to answer later, through the returned ticket.
   ReplyTicket Defer();
+  /// The same, but the client's next command waits for the reply.
+  ReplyTicket DeferAlone() { return is_nested() ? Defer() : DeferAtConnection(/*runs_alone=*/true); }
   /// The same for a command that joins the client's BatchPipeline. The next command need not wait for its
   /// reply. REQUIRES: !is_nested().
   ReplyTicket DeferToPipeline() { return DeferAtConnection(/*runs_alone=*/false); }
@@ -52,6 +54,8 @@ struct ServerCall {
   /// REQUIRES: the command has the flag kNoscript.
   ClientConnection& client() { return *connection; }
   Session& session() { return caller_session; }
+  /// Owns the args, unless a copy of them is cheap or the call is nested.
+  const SharedStringsPtr& shared_args() const { return is_nested() ? kNotShared : command->shared_args; }
   std::string_view arg(size_t i) const { return args[i]; }
   size_t argc() const { return args.size(); }
   bool ArgIs(size_t i, std::string_view word) const { return commands::EqualsIgnoringCase(args[i], word); }
