@@ -47,7 +47,8 @@ orrery_module(server
     commands/info_process_sections.cpp commands/lolwut_handler.cpp commands/memory_handlers.cpp
     commands/observation_handlers.cpp commands/process_handlers.cpp commands/pubsub_handlers.cpp commands/saves.cpp
     commands/replica_handlers.cpp commands/ring_handlers.cpp commands/script_handlers.cpp commands/server_commands.cpp
-    commands/slot_stats_handler.cpp commands/sync_handlers.cpp commands/tracking_handlers.cpp
+    commands/slot_stats_handler.cpp commands/subscription_change.cpp
+    commands/sync_handlers.cpp commands/tracking_handlers.cpp
     commands/transaction_handlers.cpp commands/wait_handler.cpp commands/sentinel_handlers.cpp
     commands/hot_key_handlers.cpp
     console/cluster_picture.cpp console/key_lookup.cpp console/member_summary.cpp

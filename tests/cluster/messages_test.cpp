@@ -139,6 +139,49 @@ TEST_F(MessagesTest, EachChangeMakesOneEventInTheWholeCluster) {
   EXPECT_EQ(FirstReply(0, {"CONFIG", "GET", "notify-keyspace-events"}), "notify-keyspace-events|AE");
 }
 
+TEST_F(MessagesTest, EventsOfALargeCommandComeBeforeLaterOnesOfItsSlot) {
+  std::vector<std::string> fill = {"MSET"}, remove = {"DEL"};
+  for (int i = 0; i < 20'000; ++i) {
+    remove.push_back("{one}" + std::to_string(i));
+    fill.insert(fill.end(), {remove.back(), "1"});
+  }
+  ASSERT_EQ(writer_.Run(fill), "OK");
+  ASSERT_EQ(writer_.Run({"CONFIG", "SET", "notify-keyspace-events", "EA"}), "OK");
+  listener_.Run({"PSUBSCRIBE", "__keyevent@0__:*"});
+  writer_.Send(remove);
+  writer_.Send({"SET", remove.back(), "2"});
+  for (size_t i = 1; i < remove.size(); ++i) ASSERT_TRUE(listener_.Receive().ends_with(":del|" + remove[i]));
+  ExpectEvents({"set|" + remove.back()});
+}
+
+TEST_F(MessagesTest, ALongListOfChannelsIsConfirmedBeforeTheNextCommand) {
+  std::vector<std::string> subscribe = {"SUBSCRIBE"};
+  for (int i = 10'000; i < 15'000; ++i) subscribe.push_back(std::to_string(i));
+  const size_t count = subscribe.size() - 1;
+  listener_.Send(subscribe);
+  listener_.Send({"UNSUBSCRIBE", subscribe.back()});
+  for (size_t i = 1; i <= count; ++i)
+    ASSERT_EQ(listener_.Receive(), "subscribe|" + subscribe[i] + "|" + std::to_string(i));
+  ASSERT_EQ(listener_.Receive(), "unsubscribe|14999|4999");
+  EXPECT_EQ(writer_.Run({"PUBSUB", "NUMSUB", "14998", "14999"}), "14998|1|14999|0");
+  listener_.Send({"UNSUBSCRIBE"});
+  for (size_t i = 1; i < count; ++i)
+    ASSERT_EQ(listener_.Receive(), "unsubscribe|" + subscribe[i] + "|" + std::to_string(count - 1 - i));
+  EXPECT_EQ(writer_.Run({"PUBSUB", "CHANNELS"}), "");
+}
+
+TEST_F(MessagesTest, AllKeysOfAVeryWideReadAreTracked) {
+  Track();
+  std::vector<std::string> read = {"MGET"};
+  for (int i = 0; i < 20'000; ++i) read.push_back(std::string(60, 'k') + std::to_string(i));
+  const auto change = [&] {
+    reader_.Run(read);
+    Eventually([&] { return FieldOf(reader_.Run({"INFO", "stats"}), "tracking_total_items") == "20000"; }, 1);
+    writer_.Run({"INCR", read.back()});
+  };
+  EXPECT_EQ(InvalidationAfter(change), read.back());
+}
+
 TEST_F(MessagesTest, OnlyATransactionThatCommitsMakesEvents) {
   const std::string list = KeyAt(1), watched = KeyAt(2);
   ASSERT_EQ(writer_.Run({"RPUSH", list, "a"}), "1");

@@ -5,51 +5,22 @@
 #include "orrery/base/glob.h"
 #include "server/commands/bus_access.h"
 #include "server/commands/handler_tools.h"
+#include "server/commands/subscription_change.h"
 
 namespace orrery::server {
 namespace {
-
-void WriteConfirmation(ServerCall& call, TopicKind kind, std::optional<std::string_view> name) {
-  const Subscriptions& own = call.session().subscriptions;
-  const size_t count = kind == TopicKind::kShardChannel
-                           ? own.of(kind).size()
-                           : own.of(TopicKind::kChannel).size() + own.of(TopicKind::kPattern).size();
-  call.reply.Push(3);
-  call.reply.BulkString(call.entry.full_name);
-  name ? call.reply.BulkString(*name) : call.reply.Null();
-  call.reply.Integer(static_cast<int64_t>(count));
-}
-
-/// Once the client has its confirmations, a PUBLISH at any node sees the change.
-void SendConfirmations(ServerCall& call) {
-  call.AnswerAnyway();  // they are push messages, which CLIENT REPLY does not suppress
-  if (!TraitsOf(call.session().face).uses_bus) return;
-  AnswerAfterSync(call.worker, call.Defer(), call.reply.out());
-}
 
 template <TopicKind kKind>
 void Subscribe(ServerCall& call) {
   if (kKind == TopicKind::kShardChannel && call.is_nested())
     return call.reply.Error("ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client");
   if (TraitsOf(call.session().face).uses_bus && !MayUseBus(call)) return;
-  for (const std::string_view name : call.args.subspan(1)) {
-    call.worker.subscribers().Add(call.client(), kKind, name);
-    WriteConfirmation(call, kKind, name);
-  }
-  SendConfirmations(call);
+  ChangeSubscriptions(call, kKind, /*subscribes=*/true);
 }
 
 template <TopicKind kKind>
 void Unsubscribe(ServerCall& call) {
-  const Subscriptions::Names& all = call.session().subscriptions.of(kKind);
-  std::vector<std::string> names(call.args.begin() + 1, call.args.end());
-  if (names.empty()) names.assign(all.begin(), all.end());
-  if (names.empty()) WriteConfirmation(call, kKind, std::nullopt);
-  for (const std::string& name : names) {
-    call.worker.subscribers().Remove(call.client(), kKind, name);
-    WriteConfirmation(call, kKind, name);
-  }
-  SendConfirmations(call);
+  ChangeSubscriptions(call, kKind, /*subscribes=*/false);
 }
 
 template <TopicKind kKind>
