@@ -87,6 +87,7 @@ void PackTable(lua_State* lua, int depth, Output* out) {
 
 /// Pops the value.
 void PackValue(lua_State* lua, int depth, Output* out) {
+  ChargeValue(lua);
   const int top = lua_gettop(lua);
   const int type = lua_type(lua, top);
   if (type == LUA_TSTRING) {
@@ -121,6 +122,7 @@ class MessageReader {
   size_t bytes_left() const { return input_.size(); }
 
   void PushValue() {
+    ChargeValue(lua_);
     luaL_checkstack(lua_, 3, "too many return values at once; use unpack_one or unpack_limit instead.");
     const auto tag = static_cast<uint8_t>(Take(1)[0]);
     if (tag < kFixMap || tag >= kNegativeFixInteger) return lua_pushinteger(lua_, static_cast<int8_t>(tag));

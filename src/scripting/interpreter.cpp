@@ -8,8 +8,6 @@ namespace orrery::scripting {
 namespace {
 
 constexpr int64_t kSliceUs = 1000;
-/// What the copy of a value into Lua or out of it counts as.
-constexpr int64_t kValueInstructions = 40;
 constexpr size_t kBytesPerInstruction = 8;
 constexpr size_t kStringHeaderBytesMax = 64;
 constexpr size_t kSpareRunsMax = 64;

@@ -19,6 +19,8 @@ class Interpreter {
   static constexpr int kHookInterval = 1000;
   /// No string or other block reaches this size. Lua's lexer and cjson count bytes in an `int`.
   static constexpr size_t kBlockBytesMax = 0x7fff'ff00;
+  /// What it counts as to copy, convert or compare one value.
+  static constexpr int64_t kValueInstructions = 40;
   /// A string of this size is copied without a pause.
   static constexpr size_t kPieceBytes = size_t{1} << 20;
 
@@ -115,5 +117,10 @@ class Interpreter {
   Sandbox sandbox_;
   std::vector<std::unique_ptr<RunState>> spare_runs_;
 };
+
+/// For library functions that go through many values. May pause or end the run.
+inline void ChargeValue(lua_State* lua) {
+  Interpreter::Of(lua).Charge(lua, Interpreter::kValueInstructions);
+}
 
 }  // namespace orrery::scripting

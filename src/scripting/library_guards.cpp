@@ -1,9 +1,11 @@
-// The functions of the standard library that could crash the process, or change what other runs see.
+// The functions of the standard library that could crash the process, hold the loop, or change what other
+// runs see.
 
 #include <algorithm>
 #include <cmath>
 #include <cstring>
 
+#include "scripting/bytes.h"
 #include "scripting/guard.h"
 #include "scripting/interpreter.h"
 #include "scripting/libraries.h"
@@ -67,6 +69,54 @@ int RepeatText(lua_State* lua) {
   return 1;
 }
 
+int CompareWithPauses(lua_State* lua) {
+  Interpreter::Of(lua).Charge(lua, Interpreter::kValueInstructions / 2);
+  lua_pushboolean(lua, lua_lessthan(lua, 1, 2));
+  return 1;
+}
+
+bool HasOnly(lua_State* lua, int type) {
+  bool fits = true;
+  for (int index = static_cast<int>(lua_objlen(lua, 1)); fits && index > 0; --index, lua_pop(lua, 1)) {
+    lua_rawgeti(lua, 1, index);
+    fits = lua_type(lua, -1) == type;
+  }
+  return fits;
+}
+
+/// Without a comparison function, Lua's sort cannot pause. Ours must not fail, because the error would not
+/// name the script's line.
+int SortTable(lua_State* lua) {
+  constexpr size_t kSortedAtOnceMax = 16'384;
+  if (lua_istable(lua, 1) && lua_isnoneornil(lua, 2) && lua_objlen(lua, 1) > kSortedAtOnceMax &&
+      (HasOnly(lua, LUA_TSTRING) || HasOnly(lua, LUA_TNUMBER))) {
+    lua_settop(lua, 1);
+    lua_pushcfunction(lua, CompareWithPauses);
+  }
+  return CallGuarded(lua);
+}
+
+/// Lua's own cannot pause.
+int JoinTable(lua_State* lua) {
+  const std::string_view separator = lua_isnoneornil(lua, 2) ? std::string_view() : CheckText(lua, 2);
+  luaL_checktype(lua, 1, LUA_TTABLE);
+  const int64_t first = luaL_optint(lua, 3, 1);
+  const int64_t last = luaL_optint(lua, 4, lua_objlen(lua, 1));
+  Output out(lua);
+  for (int64_t index = first; index <= last; ++index, lua_pop(lua, 1)) {
+    ChargeValue(lua);
+    lua_rawgeti(lua, 1, static_cast<int>(index));
+    if (lua_isstring(lua, -1) == 0) {
+      luaL_error(lua, "invalid value (%s) at index %d in table for 'concat'", luaL_typename(lua, -1),
+                 static_cast<int>(index));
+    }
+    if (index > first) out.Append(separator);
+    out.Append(ToText(lua, -1));
+  }
+  out.Push();
+  return 1;
+}
+
 /// The generator is POSIX's lrand48, so a seed gives the same numbers as in Redis.
 int MathRandom(lua_State* lua) {
   constexpr uint64_t kRange = 0x7fffffff;
@@ -115,6 +165,10 @@ void GuardLibraryFunctions(lua_State* lua) {
   Guard(lua, "find", FindText);
   SetFunction(lua, "rep", RepeatText);
 
+  lua_getglobal(lua, "table");
+  Guard(lua, "sort", SortTable);
+  SetFunction(lua, "concat", JoinTable);
+
   lua_getglobal(lua, "math");
   SetFunction(lua, "random", MathRandom);
   SetFunction(lua, "randomseed", MathRandomSeed);
@@ -124,7 +178,7 @@ void GuardLibraryFunctions(lua_State* lua) {
   lua_getfield(lua, -2, "tohex");
   lua_pushcclosure(lua, BitToHex, 2);
   lua_setfield(lua, -2, "tohex");
-  lua_pop(lua, 3);
+  lua_pop(lua, 4);
 }
 
 }  // namespace orrery::scripting

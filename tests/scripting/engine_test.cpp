@@ -200,6 +200,25 @@ TEST(EngineTest, PausesAndCollectionsChangeNoResult) {
   EXPECT_GT(pauses, 1000);
 }
 
+TEST(EngineTest, LibraryFunctionsPauseOnLargeTables) {
+  const std::string fill = "local t = {} for i = 1, 5e4 do t[i] = i * 7919 % 5e4 end ";
+  const std::pair<const char*, const char*> cases[] = {
+      {"'' redis.call('go') table.sort(t) return t[2] + t[5e4]", ":50000\r\n"},
+      {"'' redis.call('go') return #table.concat(t, ',')", ":288889\r\n"},
+      {"'' redis.call('go') return #cjson.encode(t)", ":288891\r\n"},
+      {"'' redis.call('go') return #cmsgpack.pack(t)", ":149619\r\n"},
+      {"cmsgpack.pack(t) redis.call('go') return cmsgpack.unpack(packed)[1]", ":7919\r\n"}};
+  Engine engine;
+  for (const auto& [rest, reply] : cases) {
+    auto run = StartRun(engine, fill + "local packed = " + rest);
+    while (run.Resume() == Step::kPaused) continue;
+    int pauses = 0;
+    for (Step step = run.Resume(":1\r\n"); step != Step::kDone; step = run.Resume()) ++pauses;
+    EXPECT_EQ(run.reply(), reply) << rest;
+    EXPECT_GE(pauses, 4) << rest;
+  }
+}
+
 /// A script that passes its arguments to a call, and returns the reply of that call.
 class LargeValuesTest : public testing::TestWithParam<std::pair<size_t, size_t>> {
  protected:
