@@ -89,6 +89,7 @@ void Bus::RenewWindow() {
     window_end_ =
         std::max(window_end_, confirmed ? sent_bytes + kWindowBytes : published_bytes_ + kUnsyncedBytesMax);
     is_renewing_window_ = false;
+    is_window_confirmed_ = confirmed;
     RenewWindow();
     if (was_flooded && !is_flooded()) listener_->OnReady();
   });

@@ -10,7 +10,10 @@ namespace orrery::scripting {
 /// A string that a library function builds. It ends the script instead of growing beyond the memory limit.
 class Output {
  public:
-  explicit Output(lua_State* lua) : lua_(lua) {}
+  explicit Output(lua_State* lua) : lua_(lua), all_bytes_(Interpreter::Of(lua).buffer_bytes()) {}
+  ~Output() { all_bytes_ -= counted_; }
+  Output(const Output&) = delete;
+  Output& operator=(const Output&) = delete;
 
   size_t size() const { return bytes_.size(); }
   void Append(std::string_view bytes) {
@@ -31,11 +34,16 @@ class Output {
   void Push() const { PushText(lua_, bytes_); }
 
  private:
-  void CheckRoom(size_t more) const {
-    if (size() + more > bytes_.capacity()) Interpreter::Of(lua_).CheckBuffer(lua_, size() + more);
+  void CheckRoom(size_t more) {
+    if (size() + more <= bytes_.capacity()) return;
+    all_bytes_ += size() + more - counted_;
+    counted_ = size() + more;
+    Interpreter::Of(lua_).CheckBuffer(lua_, all_bytes_);
   }
 
   lua_State* lua_;
+  size_t& all_bytes_;
+  size_t counted_ = 0;  ///< our part of these
   std::string bytes_;
 };
 

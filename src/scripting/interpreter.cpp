@@ -8,7 +8,9 @@ namespace orrery::scripting {
 namespace {
 
 constexpr int64_t kSliceUs = 1000;
-constexpr size_t kBytesPerInstruction = 8;
+/// What it counts as, at least, to copy, convert or compare a value. The clock tells if it takes longer.
+constexpr int64_t kValueInstructions = 4;
+constexpr size_t kBytesPerInstruction = 32;
 constexpr size_t kStringHeaderBytesMax = 64;
 constexpr size_t kSpareRunsMax = 64;
 constexpr size_t kSpareBufferBytesMax = 16 << 10;
@@ -129,7 +131,9 @@ void Interpreter::Suspend(lua_State* lua, Run::Step step) {
 
 bool Interpreter::MayGoOnAfter(size_t bytes) {
   RunState& run = *running_;
+  const int64_t before = run.instructions;
   run.instructions += kValueInstructions + static_cast<int64_t>(bytes / kBytesPerInstruction);
+  if (run.instructions / kHookInterval != before / kHookInterval) CountTime();
   if (run.instructions >= kSliceInstructions && run.fatal_error.empty()) {
     run.instructions = 0;
     Leave(Run::Step::kPaused);

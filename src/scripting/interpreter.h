@@ -19,9 +19,7 @@ class Interpreter {
   static constexpr int kHookInterval = 1000;
   /// No string or other block reaches this size. Lua's lexer and cjson count bytes in an `int`.
   static constexpr size_t kBlockBytesMax = 0x7fff'ff00;
-  /// What it counts as to copy, convert or compare one value.
-  static constexpr int64_t kValueInstructions = 40;
-  /// A string of this size is copied without a pause.
+  /// A string up to this size is copied without a pause.
   static constexpr size_t kPieceBytes = size_t{1} << 20;
 
   /// While it exists, the memory limit refuses nothing. It is for code that an error would leave in disorder.
@@ -77,6 +75,8 @@ class Interpreter {
   bool HasRoomFor(size_t bytes) const;
   /// Ends the run if a library's buffer has grown beyond the memory limit.
   void CheckBuffer(lua_State* lua, size_t bytes);
+  /// The size of such buffers in all runs, because they can last through a pause. Output keeps it.
+  size_t& buffer_bytes() { return buffer_bytes_; }
   void EndForMemory(lua_State* lua);
   /// Raises an error if the run has a fatal one. Whatever catches errors for a script must call this next.
   void RaiseIfEnded(lua_State* lua) const;
@@ -108,6 +108,7 @@ class Interpreter {
   size_t memory_bytes_ = 0;
   size_t allocated_bytes_ = 0;
   size_t live_bytes_ = 0;
+  size_t buffer_bytes_ = 0;
   size_t runs_ = 0;
   bool exhausted_ = false;
   bool metered_ = true;
@@ -120,7 +121,8 @@ class Interpreter {
 
 /// For library functions that go through many values. May pause or end the run.
 inline void ChargeValue(lua_State* lua) {
-  Interpreter::Of(lua).Charge(lua, Interpreter::kValueInstructions);
+  Interpreter& interpreter = Interpreter::Of(lua);
+  if (!interpreter.MayGoOnAfter(0)) interpreter.RaiseIfEnded(lua);
 }
 
 }  // namespace orrery::scripting

@@ -70,7 +70,7 @@ int RepeatText(lua_State* lua) {
 }
 
 int CompareWithPauses(lua_State* lua) {
-  Interpreter::Of(lua).Charge(lua, Interpreter::kValueInstructions / 2);
+  ChargeValue(lua);
   lua_pushboolean(lua, lua_lessthan(lua, 1, 2));
   return 1;
 }

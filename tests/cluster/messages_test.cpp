@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <set>
+#include <thread>
 
 #include "cluster/processes.h"
 
@@ -168,6 +169,21 @@ TEST_F(MessagesTest, ALongListOfChannelsIsConfirmedBeforeTheNextCommand) {
   for (size_t i = 1; i < count; ++i)
     ASSERT_EQ(listener_.Receive(), "unsubscribe|" + subscribe[i] + "|" + std::to_string(count - 1 - i));
   EXPECT_EQ(writer_.Run({"PUBSUB", "CHANNELS"}), "");
+}
+
+TEST_F(MessagesTest, NoMessageFollowsTheEndOfALongUnsubscribe) {
+  std::vector<std::string> subscribe = {"SUBSCRIBE"};
+  for (int i = 10'000; i < 30'000; ++i) subscribe.push_back(std::to_string(i));
+  listener_.Send(subscribe);
+  for (size_t i = 1; i < subscribe.size(); ++i) listener_.Receive();
+  std::jthread publisher([&] {
+    while (writer_.Run({"PUBLISH", subscribe.back(), "x"}) == "1") continue;
+  });
+  EXPECT_EQ(listener_.Receive(), "message|29999|x");
+  std::string line = listener_.Run({"UNSUBSCRIBE"});
+  while (line.starts_with("message") || (line.starts_with("unsubscribe") && !line.ends_with("|0")))
+    line = listener_.Receive();
+  EXPECT_EQ(listener_.Run({"ECHO", "next"}), "next");
 }
 
 TEST_F(MessagesTest, AllKeysOfAVeryWideReadAreTracked) {

@@ -78,15 +78,19 @@ TEST_F(BusTest, AFloodSlowsToATrickleUntilTheSlowNodeCatchesUp) {
   };
   TestLoop& publisher = net_.loops[0];
   publisher.SetLink(NodeId{3}, TestLink::State::kSilent);
+  EXPECT_TRUE(bus(0).has_spare_room());
   EXPECT_EQ(flood(), 8);
+  EXPECT_FALSE(bus(0).has_spare_room());
   publisher.wake_ups = 0;
   net_.RunTicks(8);
   EXPECT_EQ(publisher.wake_ups, 1);
   EXPECT_EQ(flood(), 1);
+  EXPECT_TRUE(bus(0).has_spare_room()) << "bursts would wait for the slow node";
   publisher.links[NodeId{3}].state = TestLink::State::kUp;
   net_.RunTicks(8);
   EXPECT_EQ(net_.loops[4].messages.size(), 9U);
   EXPECT_GE(flood(), 6);
+  EXPECT_FALSE(bus(0).has_spare_room());
 }
 
 TEST_F(BusTest, KeysBeyondTheLimitAreInvalidated) {

@@ -27,7 +27,7 @@ class KeyEventQueueTest : public testing::Test {
   KeyEventQueue queue_{&options_};
 };
 
-TEST_F(KeyEventQueueTest, OnlyItsOwnSlotWaitsBehindABacklog) {
+TEST_F(KeyEventQueueTest, OnlyItsOwnSlotWaitsBehindABurst) {
   Add(1, "a");
   Add(1, "bcdef");
   EXPECT_EQ(Turn(), "abc");
@@ -35,19 +35,19 @@ TEST_F(KeyEventQueueTest, OnlyItsOwnSlotWaitsBehindABacklog) {
   Add(2, "XY");
   EXPECT_EQ(Turn(), "XYdef");
   EXPECT_EQ(Turn(), "g");
-  EXPECT_FALSE(queue_.has_backlog());
+  EXPECT_FALSE(queue_.has_bursts());
   Add(1, "h");
   EXPECT_EQ(Turn(/*has_room=*/false), "h");
 }
 
-TEST_F(KeyEventQueueTest, BacklogsTakeTurnsWhenThereIsRoom) {
+TEST_F(KeyEventQueueTest, BurstsTakeTurnsWhenThereIsRoom) {
   Add(kSlotCount - 1, "ABCDE");
   Add(0, "abc");
   EXPECT_EQ(Turn(/*has_room=*/false), "");
   for (const char* keys : {"ab", "AB", "cC", "DE", ""}) EXPECT_EQ(Turn(), keys);
 }
 
-TEST_F(KeyEventQueueTest, IsFullOnlyWhileTheBacklogsAreVeryLong) {
+TEST_F(KeyEventQueueTest, IsFullOnlyWhileTheBurstsAreVeryLong) {
   Add(1, std::string(4097, 'a'));
   EXPECT_TRUE(queue_.is_full());
   Turn();

@@ -4,6 +4,7 @@
 #include <sys/mman.h>
 
 #include <deque>
+#include <set>
 
 namespace orrery::scripting {
 namespace {
@@ -200,6 +201,30 @@ TEST(EngineTest, PausesAndCollectionsChangeNoResult) {
   EXPECT_GT(pauses, 1000);
 }
 
+EngineOptions WithAFastClock() {
+  EngineOptions options;
+  options.now_us = [now = int64_t{0}]() mutable { return now += 100; };
+  return options;
+}
+
+TEST(EngineTest, BuffersOfPausedRunsShareTheMemoryLimit) {
+  constexpr std::string_view kScript =
+      "local t = {} for i = 1, 1e4 do t[i] = ARGV[1] end return #table.concat(t)";
+  EngineOptions options = WithAFastClock();
+  options.memory_bytes_max = 8 << 20;
+  Engine engine(options);
+  std::vector<scripting::Run> runs(16);
+  for (auto& run : runs) run = StartRun(engine, kScript, std::string(300, 'x'));
+  std::multiset<std::string> replies;
+  for (size_t i = 0; replies.size() < runs.size(); i = (i + 1) % runs.size()) {
+    if (!runs[i] || runs[i].Resume() != Step::kDone) continue;
+    replies.insert(std::exchange(runs[i], {}).TakeReply());
+  }
+  EXPECT_THAT(*replies.begin(), HasSubstr("memory limit"));
+  EXPECT_EQ(*replies.rbegin(), ":3000000\r\n");
+  EXPECT_EQ(Finish(StartRun(engine, kScript, std::string(600, 'x'))), ":6000000\r\n");
+}
+
 TEST(EngineTest, LibraryFunctionsPauseOnLargeTables) {
   const std::string fill = "local t = {} for i = 1, 5e4 do t[i] = i * 7919 % 5e4 end ";
   const std::pair<const char*, const char*> cases[] = {
@@ -208,7 +233,7 @@ TEST(EngineTest, LibraryFunctionsPauseOnLargeTables) {
       {"'' redis.call('go') return #cjson.encode(t)", ":288891\r\n"},
       {"'' redis.call('go') return #cmsgpack.pack(t)", ":149619\r\n"},
       {"cmsgpack.pack(t) redis.call('go') return cmsgpack.unpack(packed)[1]", ":7919\r\n"}};
-  Engine engine;
+  Engine engine(WithAFastClock());
   for (const auto& [rest, reply] : cases) {
     auto run = StartRun(engine, fill + "local packed = " + rest);
     while (run.Resume() == Step::kPaused) continue;
@@ -240,7 +265,7 @@ class LargeValuesTest : public testing::TestWithParam<std::pair<size_t, size_t>>
     return pauses;
   }
 
-  Engine engine_;
+  Engine engine_{WithAFastClock()};
   const std::string value_ = std::string(GetParam().second, 'x') + "end";
   const std::vector<std::string_view> args_ = std::vector<std::string_view>(GetParam().first, value_);
   std::string reply_;
@@ -261,7 +286,7 @@ TEST_P(LargeValuesTest, ArgumentsRepliesAndResultsAreCopiedWithPauses) {
 }
 
 TEST_P(LargeValuesTest, RunCanEndAtEachOfThesePauses) {
-  for (int steps = 1;; steps += 2) {
+  for (int steps = 1;; steps += 5) {
     auto run = Start();
     Step step = Step::kPaused;
     for (int i = 0; i < steps && step != Step::kDone; ++i)

@@ -100,8 +100,11 @@ class Bus {
   bool is_congested() const { return published_bytes_ - syncs_.synced_bytes() > kUnsyncedBytesMax; }
   /// Whether others are very far behind. Commands that may publish must then wait.
   bool is_flooded() const { return published_bytes_ > window_end_; }
-  /// Whether messages that can wait may go. They leave half of the window to the others.
-  bool has_spare_room() const { return published_bytes_ + kWindowBytes / 2 < window_end_; }
+  /// Whether messages that can wait may go. They leave half of the window to the others. But they do not wait
+  /// for a node that has missed the last renewal, because the window then hardly moves.
+  bool has_spare_room() const {
+    return !is_window_confirmed_ || published_bytes_ + kWindowBytes / 2 < window_end_;
+  }
   /// Sends the change to the endpoints, and clears the list.
   void SendKeyChange(std::vector<Endpoint>* to, std::string_view key, const Tracker& writer, bool by_prefix);
   /// Tells every tracking client in the cluster to drop its cache, after a flush.
@@ -171,6 +174,7 @@ class Bus {
   uint64_t published_bytes_ = 0;
   uint64_t window_end_ = kWindowBytes;  ///< the limit for published_bytes_
   bool is_renewing_window_ = false;
+  bool is_window_confirmed_ = true;
   std::vector<Endpoint> receivers_;  ///< reused memory
 
   bool is_ready_ = false;

@@ -8,8 +8,8 @@
 
 namespace orrery::runtime {
 
-/// A thread for tasks that wait for the disk, so that no loop has to. It runs one task at a time, in order.
-/// The first task starts the thread. Any thread may call Post.
+/// A thread for tasks that would hold up a loop, such as waits for the disk. It runs one task at a time, in
+/// order. The first task starts the thread. Any thread may call Post.
 class TaskThread {
  public:
   TaskThread() = default;

@@ -68,10 +68,6 @@ void BatchRunner::Run(const SessionOptions& session, Batch batch, Dispatcher::Do
     ORRERY_MARK("large batch takes a hold");
     return RunWithHolds(session, std::move(batch), away, std::move(done), slot);
   }
-  if (has_script && environment_.cluster.FeatureLevel() >= kWorkingLevel) {
-    batch.busy_threshold_ms = host_.busy_threshold_ms;
-    away->recall = [this, slot = *slot] { Recall(slot); };
-  }
   RunInSlot(session, *slot, kShortSourceBytes, std::move(batch), away, std::move(done));
 }
 
@@ -98,6 +94,10 @@ void BatchRunner::ForgetAway(Away away) {
 
 void BatchRunner::RunInSlot(const SessionOptions& session, SlotId slot, size_t source_bytes_max, Batch batch,
                             Away away, Dispatcher::Done done) {
+  if (away != running_scripts_.end() && environment_.cluster.FeatureLevel() >= kWorkingLevel) {
+    batch.busy_threshold_ms = host_.busy_threshold_ms;
+    away->recall = [this, slot] { Recall(slot); };
+  }
   replication::Request request = BatchRequest(session, slot, batch, source_bytes_max);
   request.databases = environment_.databases;
   if (batch.written != nullptr && request.traits.writes) batch.written->set(slot);

@@ -27,7 +27,7 @@ class ChangeFeed final : public RowListener {
   /// Whether commands must wait until the listeners' nodes have caught up.
   bool IsBackedUp() const { return (bus_.is_flooded() || key_events_.is_full()) && WantedKeyEvents() != 0; }
   /// Whether the next turn would publish notifications that have waited.
-  bool has_work() const { return key_events_.has_backlog() && bus_.is_ready() && bus_.has_spare_room(); }
+  bool has_work() const { return key_events_.has_bursts() && bus_.is_ready() && bus_.has_spare_room(); }
   /// Whether a change in the slot may invalidate a cached key.
   bool IsWatched(SlotId slot) const { return invalidator_.HasReaders(slot) || ServesPrefixes(slot); }
   /// Whether some client would hear that a key of the slot has expired.

@@ -93,6 +93,10 @@ class ClientConnection final : public runtime::StreamHandler {
   /// Sends a message that is not a reply. It follows the replies that are pending now, unless the client is
   /// blocked.
   void Push(std::string_view bytes);
+  /// Lets the messages that wait for the only pending reply go before it.
+  void SendPushesAhead() {
+    if (replies_.size() == 1 && !replies_.Back().pushes.empty()) SendPushes(replies_.Back());
+  }
   /// Whether the queued commands and watched keys may grow by a request of this size.
   bool FitsTransaction(size_t request_bytes) const;
   /// Keeps the unsent output back until ReleaseOutput or the next reply, unless it is larger than this.

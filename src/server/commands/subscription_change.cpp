@@ -31,6 +31,7 @@ class SubscriptionChange : public std::enable_shared_from_this<SubscriptionChang
     const bool uses_bus = TraitsOf(client_.session().face).uses_bus;
     TakeNames(uses_bus ? kNamesPerStep : left_);
     if (!uses_bus) return call->reply.Raw(confirmations_);
+    follows_messages_ = left_ > 0 && !subscribes_ && !call->is_nested();
     ticket_ = left_ > 0 ? call->DeferAlone() : call->Defer();
     AwaitAllLoops();
   }
@@ -39,11 +40,17 @@ class SubscriptionChange : public std::enable_shared_from_this<SubscriptionChang
   bool ends_all() const { return args_.size() == 1; }
 
   void AwaitAllLoops() {
-    worker_.bus().Sync([self = shared_from_this()](bool) { self->Continue(); });
+    if (has_silent_peer_ && left_ > 0)
+      return worker_.loop().Post([self = shared_from_this()] { self->Continue(); });
+    worker_.bus().Sync([self = shared_from_this()](bool confirmed) {
+      self->has_silent_peer_ = !confirmed;
+      self->Continue();
+    });
   }
 
   void Continue() {
     if (left_ > 0 && HasLostItsRights()) client_.Close();
+    if (follows_messages_ && !client_.closed()) client_.SendPushesAhead();
     if (left_ == 0 || client_.closed()) return ticket_.Answer(std::move(confirmations_));
     TakeNames(kNamesPerStep);
     AwaitAllLoops();
@@ -86,6 +93,10 @@ class SubscriptionChange : public std::enable_shared_from_this<SubscriptionChang
   const replication::Arguments args_;
   size_t left_;         ///< names
   AccountPtr account_;  ///< at the last check of the rights
+  /// Messages may come between its steps. After the last confirmation, a RESP2 client would take one for a
+  /// reply.
+  bool follows_messages_ = false;
+  bool has_silent_peer_ = false;  ///< so only the last step waits for all loops
   ReplyTicket ticket_;
   std::string confirmations_;
 };

@@ -12,6 +12,8 @@ namespace {
 // Beyond this, naming every cached key would take too much time and memory.
 constexpr size_t kNamedItemsMax = 1'000'000;
 constexpr size_t kKeysPerStep = 4096;
+// Each keeps its request in memory. Further ones are entered at once, which slows their senders down.
+constexpr size_t kWideReadsMax = 8;
 
 // Like std::erase_if, which takes only standard containers.
 template <typename Ids, typename Predicate>
@@ -23,6 +25,12 @@ size_t EraseClientsIf(Ids* ids, const Predicate& predicate) {
 
 bool MayFillCache(const CommandEntry& entry) {
   return (entry.spec->flags & commands::kReadonly) != 0 || entry.script != ScriptKind::kNone;
+}
+
+// For a key that the client may never have named.
+bool MayHear(const Session& session, const messaging::KeyChange& change) {
+  if (change.writer == session.client_id && session.tracking.no_loop) return false;
+  return session.restriction() == nullptr || session.restriction()->rights.AllowsKey(change.key, acl::kRead);
 }
 
 }  // namespace
@@ -54,7 +62,7 @@ void TrackingTable::AddKeys(const ClientCommand& command) {
   commands::CallKeyWalk walk(*command.entry.spec, command.args);
   do {
     AddSome(session.client_id, command.args, &walk);
-  } while (walk.valid() && command.shared_args == nullptr);
+  } while (walk.valid() && (command.shared_args == nullptr || wide_reads_.size() == kWideReadsMax));
   if (!walk.valid()) return;
   wide_reads_.push_back({session.client_id, command.shared_args, walk});
   ScheduleStep();
@@ -81,9 +89,9 @@ void TrackingTable::Step() {
 }
 
 void TrackingTable::Add(std::string_view key, uint64_t client) {
-  auto entry = readers_.find(key);
-  if (entry == readers_.end()) {
-    entry = readers_.try_emplace(std::string(key)).first;
+  auto entry = readers_.lower_bound(key);
+  if (entry == readers_.end() || entry->first != key) {
+    entry = readers_.try_emplace(entry, std::string(key));
     ++all_.keys;
   }
   ClientIds& ids = entry->second;
@@ -124,7 +132,8 @@ void TrackingTable::OnKeyChanges(std::span<const messaging::KeyChange> changes) 
 void TrackingTable::InvalidateWideReads(const messaging::KeyChange& change) {
   for (const WideRead& read : wide_reads_) {
     ClientConnection* client = clients_.Find(read.client);
-    if (client != nullptr && client->session().tracking.is_on) SendInvalidation(*client, {&change.key, 1});
+    if (client != nullptr && client->session().tracking.is_on && MayHear(client->session(), change))
+      SendInvalidation(*client, {&change.key, 1});
   }
 }
 
@@ -144,10 +153,8 @@ void TrackingTable::InvalidateReaders(Readers::iterator entry, uint64_t writer) 
   --all_.keys;
 }
 
-bool TrackingTable::Hears(const Session& session, uint64_t client, const messaging::KeyChange& change) const {
-  if (change.writer == client && session.tracking.no_loop) return false;
-  if (session.restriction() != nullptr && !session.restriction()->rights.AllowsKey(change.key, acl::kRead))
-    return false;
+bool TrackingTable::Hears(const Session& session, const messaging::KeyChange& change) const {
+  if (!MayHear(session, change)) return false;
   if (!change.by_peer || session.face != Face::kCluster) return true;
   return all_.read_slots.Contains(SlotOf(change.key));
 }
@@ -158,7 +165,7 @@ void TrackingTable::InvalidatePrefixes(std::span<const messaging::KeyChange> cha
     for (const auto& [id, client] : clients) {
       keys.clear();
       for (const messaging::KeyChange& change : changes) {
-        if (change.by_prefix && change.key.starts_with(prefix) && Hears(client->session(), id, change))
+        if (change.by_prefix && change.key.starts_with(prefix) && Hears(client->session(), change))
           keys.push_back(change.key);
       }
       if (!keys.empty()) SendInvalidation(*client, keys);

@@ -30,7 +30,7 @@ struct AllTracking {
 ///
 /// A key is entered before its read is sent, and an invalidation waits behind the client's pending replies.
 /// So no invalidation can overtake the value that it is about. The keys of a very wide read are entered over
-/// several turns. Until then, its client gets all invalidations that reach this loop.
+/// several turns. Until then, its client gets all invalidations that reach this loop, if it may read the key.
 class TrackingTable {
  public:
   TrackingTable(const LoopContext* context, ClientList* clients, const Subscribers* subscribers,
@@ -78,7 +78,7 @@ class TrackingTable {
   void Add(std::string_view key, uint64_t client);
   void Clear();
   bool NodeHasPrefixes() const;
-  bool Hears(const Session& session, uint64_t client, const messaging::KeyChange& change) const;
+  bool Hears(const Session& session, const messaging::KeyChange& change) const;
   void InvalidateReaders(Readers::iterator entry, uint64_t writer);
   void InvalidateWideReads(const messaging::KeyChange& change);
   void InvalidatePrefixes(std::span<const messaging::KeyChange> changes);

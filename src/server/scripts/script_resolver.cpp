@@ -43,6 +43,7 @@ Result<commands::Statement> ScriptResolver::Resolve(const CommandEntry& entry, c
   const auto flags = entry.script == ScriptKind::kFunction ? FindFunction(args, &script)
                                                            : FindScript(entry.script, args, &script);
   if (!flags.ok()) return flags.status();
+  if (keeps_code_ && script.function.empty()) expected_scripts_.try_emplace(script.sha, script.source);
   const bool is_ro_command = (entry.spec->flags & commands::kReadonly) != 0;
   if (is_ro_command && flags->declared && !flags->no_writes) {
     return Status::Invalid("ERR Can not execute a script with write flag using *_ro command.");
@@ -71,7 +72,6 @@ Result<scripting::Flags> ScriptResolver::FindScript(ScriptKind kind, commands::A
   const auto expected = expected_scripts_.find(script->sha);
   script->source = expected != expected_scripts_.end() ? expected->second : registry_.FindScript(script->sha);
   if (script->source == nullptr) return NoScript();
-  if (keeps_code_) expected_scripts_.try_emplace(script->sha, script->source);
   return registry_.engine().CheckScript(script->sha, *script->source);
 }
 

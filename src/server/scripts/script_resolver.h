@@ -26,8 +26,8 @@ class ScriptResolver {
   /// Inside MULTI, SCRIPT LOAD and changes of libraries run only after the batch. This lets the statements
   /// that follow them find the right code. Ignores other commands.
   void Anticipate(const CommandEntry& entry, commands::Args args, uint64_t now_ms);
-  /// Call this if the batch is resolved over several turns. Its statements then find the same code, whatever
-  /// other clients change or flush meanwhile.
+  /// Call this if the batch is resolved over several turns. Its functions, and the scripts that it has
+  /// found once, then stay the same, whatever other clients change or flush meanwhile.
   void KeepCode(uint64_t now_ms);
 
  private:
