@@ -7,7 +7,7 @@
 namespace orrery::replication {
 namespace {
 
-/// Each letter stands for the event of a key with that name.
+/// Each letter means the event of a key with that name.
 class KeyEventQueueTest : public testing::Test {
  protected:
   KeyEventQueueTest() { options_.key_events_per_turn = 2; }

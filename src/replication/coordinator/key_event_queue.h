@@ -12,7 +12,7 @@
 namespace orrery::replication {
 
 /// The keyspace notifications that a loop has not published yet. Most go at the end of their turn. Those of a
-/// command with very many form a *burst*, which goes a share at a time. Later ones of that slot wait behind
+/// command with very many form a *burst*, which goes a share at a time. Later ones of that slot follow
 /// it, so each key's notifications keep their order.
 class KeyEventQueue {
  public:
