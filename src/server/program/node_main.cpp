@@ -51,6 +51,7 @@ int RunIncarnations(ConfigStore& config, Log& log, const std::function<void()>& 
     }
     again = has_served = true;
     if (http != nullptr) http->Show(&machine->server().state());
+    runtime::CatchTermination();  // whoever learns that the node is ready may stop it at once
     on_ready();
     const NodeEnd end = machine->Run();
     if (http != nullptr) http->Show(nullptr);
