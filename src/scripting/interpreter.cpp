@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orrery/base/text.h"
 #include "scripting/cjson_settings.h"
 
 namespace orrery::scripting {
@@ -124,6 +125,12 @@ void Interpreter::Leave(Run::Step step) {
   memory_bytes_ -= stack_bytes;
 }
 
+void Interpreter::PauseIfDue() {
+  if (running_->instructions < kSliceInstructions || !running_->fatal_error.empty()) return;
+  running_->instructions = 0;
+  Leave(Run::Step::kPaused);
+}
+
 void Interpreter::Suspend(lua_State* lua, Run::Step step) {
   Leave(step);
   RaiseIfEnded(lua);
@@ -134,17 +141,15 @@ bool Interpreter::MayGoOnAfter(size_t bytes) {
   const int64_t before = run.instructions;
   run.instructions += kValueInstructions + static_cast<int64_t>(bytes / kBytesPerInstruction);
   if (run.instructions / kHookInterval != before / kHookInterval) CountTime();
-  if (run.instructions >= kSliceInstructions && run.fatal_error.empty()) {
-    run.instructions = 0;
-    Leave(Run::Step::kPaused);
-  }
+  PauseIfDue();
   return run.fatal_error.empty();
 }
 
 bool Interpreter::AppendInPieces(std::string_view text, std::string* out) {
-  for (; !text.empty(); text.remove_prefix(std::min(text.size(), kPieceBytes))) {
-    out->append(text.substr(0, kPieceBytes));
-    if (!MayGoOnAfter(std::min(text.size(), kPieceBytes))) return false;
+  while (!text.empty()) {
+    const std::string_view piece = TakeFront(&text, kPieceBytes);
+    out->append(piece);
+    if (!MayGoOnAfter(piece.size())) return false;
   }
   return true;
 }
@@ -270,9 +275,8 @@ void Interpreter::CheckLimits(lua_State* lua) {
     CollectGarbage();
     if (live_bytes_ > limit()) EndForMemory(lua);
   }
-  if (running_->instructions < kSliceInstructions) return;
-  running_->instructions = 0;
-  Suspend(lua, Run::Step::kPaused);
+  PauseIfDue();
+  RaiseIfEnded(lua);
 }
 
 void Interpreter::Hook(lua_State* lua, lua_Debug* /*event*/) {

@@ -99,6 +99,7 @@ class Interpreter {
   bool MayGrow(size_t old_size, size_t new_size);
 
   void Leave(Run::Step step);
+  void PauseIfDue();
   void Fail(std::string_view error);
   void CountTime();
   void CheckLimits(lua_State* lua);

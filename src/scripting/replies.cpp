@@ -113,8 +113,9 @@ class ValueWriter {
   /// Pops the value.
   void Write(int depth) {
     const int top = lua_gettop(lua_);
-    goes_on_ = interpreter_.MayGoOnAfter(0);
-    switch (lua_type(lua_, top)) {
+    const int type = lua_type(lua_, top);
+    if (type != LUA_TSTRING) goes_on_ = interpreter_.MayGoOnAfter(0);
+    switch (type) {
       case LUA_TSTRING:
         WriteText(ToText(lua_, top));
         break;

@@ -43,7 +43,7 @@ void RunProgram(void* run_state) {
 Run::Step Run::Resume(std::string call_reply) {
   RunState& run = *state_;
   if (run.has_reply) return Step::kDone;
-  if (run.step == Step::kCall) run.call_reply = std::move(call_reply);
+  run.call_reply = std::move(call_reply);
   if (const Step step = run.interpreter->Execute(&run); step != Step::kDone) return step;
   if (!run.fatal_error.empty()) {
     Abort(run.fatal_error);

@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "orrery/commands/command_table.h"
@@ -34,6 +35,10 @@ constexpr std::string_view BusyError(bool is_function) {
 struct Script {
   /// The same for all calls of one script or function.
   std::string Name() const { return sha + function; }
+  void RunFor(uint64_t client, std::shared_ptr<const Restriction> its_restriction) {
+    client_id = client;
+    restriction = std::move(its_restriction);
+  }
 
   std::string sha;                            ///< of the source
   std::shared_ptr<const std::string> source;  ///< a script or a library

@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "orrery/base/text.h"
+
 namespace orrery::types {
 
 /// Is called after each element of a collection, and for each KB of a long string. It may pause.
@@ -15,8 +17,7 @@ template <typename Visit>
 void VisitInPieces(std::string_view bytes, const AfterElement& after_element, const Visit& visit) {
   constexpr size_t kPieceBytes = 256 << 10, kBytesPerElement = 1024;
   while (!bytes.empty()) {
-    const std::string_view piece = bytes.substr(0, kPieceBytes);
-    bytes.remove_prefix(piece.size());
+    const std::string_view piece = TakeFront(&bytes, kPieceBytes);
     visit(piece);
     for (size_t i = 0; i < piece.size() / kBytesPerElement; ++i) after_element();
   }

@@ -113,19 +113,19 @@ bool HeldBatch::MayRunInPlace() const {
 void HeldBatch::Continue() {
   if (!CheckWatchedKeys()) return;
   const size_t end = EndOfRound();
-  if (end > next_) {
+  if (end > started()) {
     if (end < end_) return StartStatements(end);
     return attempt().SubmitLast([this, end] { StartStatements(end); });
   }
   if (unanswered_ > 0) return;
-  next_ < end_ ? StartStatements(next_ + 1) : Commit();
+  started() < end_ ? StartStatements(started() + 1) : Commit();
 }
 
 // The end of the single-slot commands that can be sent together now.
 size_t HeldBatch::EndOfRound() const {
-  size_t end = next_;
+  size_t end = started();
   for (size_t words = 0, bytes = 0; end < end_; ++end) {
-    if (end - next_ == kStatementsPerRound || words >= kWordsPerRound || bytes >= kBytesPerRound) break;
+    if (end - started() == kStatementsPerRound || words >= kWordsPerRound || bytes >= kBytesPerRound) break;
     const Statement& statement = job_->batch.statements[end];
     if (statement.script || !Dispatcher::SoleSlot(*statement.spec, ViewsOf(statement.args))) break;
     words += statement.args.size();
@@ -135,9 +135,9 @@ size_t HeldBatch::EndOfRound() const {
 }
 
 void HeldBatch::StartStatements(size_t end) {
-  while (next_ < end) {
+  while (started() < end) {
     ++unanswered_;
-    const size_t index = next_++;
+    const size_t index = started();
     replies_.emplace_back();
     const Statement& statement = job_->batch.statements[index];
     if (statement.script) return StartScript(statement);
@@ -212,7 +212,7 @@ void HeldBatch::ResumeScript(std::string reply) {
     // A group starts its members again after an abort.
     away.killed = true;
     away.statement = running_->statement;
-    if (job_->batch.failure != nullptr) job_->batch.failure->killed = next_ - 1;
+    if (job_->batch.failure != nullptr) job_->batch.failure->killed = started() - 1;
     script_->Abort(RunsFunction() ? "ERR Script killed by user with FUNCTION KILL..."
                                   : "ERR Script killed by user with SCRIPT KILL...");
     return attempt().Abort(std::string(script_->reply()));
@@ -231,14 +231,14 @@ void HeldBatch::ResumeScript(std::string reply) {
 }
 
 void HeldBatch::OnScriptDone() {
-  if (!KeepReply(next_ - 1, script_->TakeReply())) return;
+  if (!KeepReply(started() - 1, script_->TakeReply())) return;
   ForgetScript();
   if (job_->batch.is_pipeline) {
     shared_->clock.Reset();
-    if (cluster().WallMs() > attempt().instant_ms() + kPipelineMsMax) end_ = next_;
+    if (cluster().WallMs() > attempt().instant_ms() + kPipelineMsMax) end_ = started();
   }
   if (std::exchange(is_busy_, false)) attempt().RefuseWaiters({});
-  if (next_ == end_ && !deferred_.empty()) {
+  if (started() == end_ && !deferred_.empty()) {
     attempt().SubmitLast([this] { SendDeferred(); });
   } else {
     SendDeferred();
@@ -312,7 +312,7 @@ void HeldBatch::RunScriptCall() {
   SessionOptions session = job_->session;
   session.resp = script_->resp();
   if (!Publishes(spec)) return host.run_on_node(session, args, WhileAlive(resume));
-  message_bytes_ += BytesOfMessage(job_->messages.emplace(next_ - 1, args)->second);
+  message_bytes_ += BytesOfMessage(job_->messages.emplace(started() - 1, args)->second);
   if (message_bytes_ > kMessageBytesMax)
     return attempt().Abort(replication::TooLarge("what the script publishes", kMessageBytesMax).reply);
   cluster().Post([resume, count = host.count_receivers(session, args)] {

@@ -53,6 +53,8 @@ class HeldBatch final : public TransactionScope {
   bool TakesGuesses() const override { return job_->has_script(); }
 
  private:
+  /// The number of statements that have started.
+  size_t started() const { return replies_.size(); }
   void Continue();
   /// Sends the next round of checks. Returns whether all have left.
   bool CheckWatchedKeys();
@@ -88,7 +90,6 @@ class HeldBatch final : public TransactionScope {
   runtime::LazilyFreed<std::vector<std::string>> replies_;  ///< one for each statement that has started
   std::optional<ReplyJoiner> joiner_;                       ///< once all replies have come
   size_t next_watched_ = 0;  ///< the first watched key whose check has not left
-  size_t next_ = 0;          ///< the first statement that has not started
   size_t unanswered_ = 0;
   size_t reply_bytes_ = 0;
   size_t message_bytes_ = 0;

@@ -8,6 +8,7 @@
 #include "commands/table/error_texts.h"
 #include "orrery/acl/user.h"
 #include "orrery/base/marks.h"
+#include "orrery/base/text.h"
 
 namespace orrery::commands {
 namespace {
@@ -92,8 +93,8 @@ class SlotBatch {
   void AddReply(std::string_view reply, resp::ReplyWriter* writer) const {
     constexpr size_t kPieceBytes = size_t{256} << 10;
     if (reply.size() > kPieceBytes && !writer->MakeRoomFor(reply.size(), kPieceBytes)) return;
-    for (; reply.size() > kPieceBytes; reply.remove_prefix(kPieceBytes)) {
-      writer->Raw(reply.substr(0, kPieceBytes));
+    while (reply.size() > kPieceBytes) {
+      writer->Raw(TakeFront(&reply, kPieceBytes));
       transaction_.MayTakeBreakAfter(kPieceBytes);
     }
     writer->Raw(reply);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orrery/base/text.h"
 #include "orrery/commands/databases.h"
 #include "server/clients/command_record.h"
 #include "server/clients/monitor_feed.h"
@@ -98,8 +99,7 @@ void ExecOperation::AddStatement(size_t index) {
     batch_.statements.push_back(
         {entry.spec, options_.db, options_.resp, replication::Arguments(args, queue_.shared(index))});
   } else if (auto statement = scripts_.Resolve(entry, args, options_, queue_.shared(index)); statement.ok()) {
-    statement->script->restriction = restriction_;
-    statement->script->client_id = client_.id();
+    statement->script->RunFor(client_.id(), restriction_);
     batch_.statements.push_back(std::move(*statement));
   } else {
     resp::ReplyWriter(&errors_[index]).Error(statement.status().message());
@@ -141,8 +141,7 @@ void ExecOperation::Continue() {
     if (next_ == last_of_turn || reply_.size() >= last_byte_of_turn)
       return worker_.loop().Post([self = shared_from_this()] { self->Continue(); });
     if (!uncopied_.empty()) {
-      reply_ += uncopied_.substr(0, kReplyBytesPerTurn);
-      uncopied_.remove_prefix(std::min(uncopied_.size(), kReplyBytesPerTurn));
+      reply_ += TakeFront(&uncopied_, kReplyBytesPerTurn);
     } else if (const auto error = errors_.find(next_); error != errors_.end()) {
       AddReply(error->second, 0);
     } else if (!time_reply_.empty() && queue_.entry(next_).Is(commands::Role::kTime)) {

@@ -15,10 +15,9 @@ constexpr size_t kGroupBytesMax = size_t{256} << 10;
 
 using Slots = absl::InlinedVector<SlotId, 16>;
 
-/// Sorted, and without repetitions. Empty for a batch that is too large to run beside others.
+/// Sorted, and without repetitions.
 Slots DeclaredSlots(const std::vector<commands::Statement>& statements) {
   Slots slots;
-  if (commands::ArgumentBytes(statements) > kGroupBytesMax) return slots;
   for (const commands::Statement& statement : statements) {
     const auto args = commands::ViewsOf(statement.args);
     if (statement.script) {
@@ -47,7 +46,7 @@ void BatchPipeline::AddScript(commands::Statement statement, bool may_overlap, c
                               CommandRunner::Done done) {
   Member script{{}, std::move(done)};
   script.statements.push_back(std::move(statement));
-  if (may_overlap && queue_.empty()) {
+  if (may_overlap && queue_.empty() && commands::ArgumentBytes(script.statements) <= kGroupBytesMax) {
     const Slots slots = DeclaredSlots(script.statements);
     if (slots.size() == 1 && std::ranges::count(side_by_side_, slots[0]) == 0)
       return RunBesideOthers(slots[0], std::move(script), caller);
@@ -81,8 +80,9 @@ void BatchPipeline::RunBesideOthers(SlotId slot, Member script, const Caller& ca
 
 size_t BatchPipeline::GroupSize() const {
   if (singles_ > 0 || queue_.size() == 1) return 1;
-  const Slots first = DeclaredSlots(queue_[0].statements);
   size_t bytes = commands::ArgumentBytes(queue_[0].statements);
+  if (bytes > kGroupBytesMax) return 1;
+  const Slots first = DeclaredSlots(queue_[0].statements);
   size_t count = 1;
   for (; count < std::min(queue_.size(), kGroupMax); ++count) {
     const Member& next = queue_[count];

@@ -76,10 +76,7 @@ struct Session {
     return commands::CheckRights(restriction()->rights, spec, args, in_db);
   }
   /// Makes the script run with the client's rights.
-  void PassRightsTo(commands::Statement* script) const {
-    script->script->restriction = restriction();
-    script->script->client_id = client_id;
-  }
+  void PassRightsTo(commands::Statement* script) const { script->script->RunFor(client_id, restriction()); }
   /// Ends MULTI and all watches. Dropping the result frees their memory.
   MultiState TakeMulti() { return std::exchange(multi, {}); }
   /// In RESP2, a subscriber can tell messages from replies only as long as it keeps to a few commands.
