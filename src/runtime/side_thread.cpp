@@ -2,9 +2,9 @@
 
 #include <pthread.h>
 
-#include <chrono>
-#include <ctime>
 #include <utility>
+
+#include "orrery/base/check.h"
 
 namespace orrery::runtime {
 namespace {
@@ -12,10 +12,9 @@ namespace {
 // Waking up now and then, to see whether a wait has ended, takes less.
 constexpr std::chrono::microseconds kLeastWork(500);
 
-std::chrono::nanoseconds ProcessorTimeOf(std::thread& thread) {
-  clockid_t clock = 0;
+std::chrono::nanoseconds ReadClock(clockid_t clock) {
   timespec time{};
-  if (pthread_getcpuclockid(thread.native_handle(), &clock) == 0) clock_gettime(clock, &time);
+  clock_gettime(clock, &time);
   return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
 }
 
@@ -27,36 +26,42 @@ SideThread::~SideThread() {
     const std::lock_guard lock(mutex_);
     stop_ = true;
   }
-  changed_.notify_all();
+  changed_.notify_one();
   thread_.join();
 }
 
-void SideThread::Run(const std::function<void()>& step, uint64_t every_us,
-                     const std::function<void(bool)>& meanwhile) {
+void SideThread::Attend(const std::function<void()>& step, uint64_t every_us,
+                        const std::function<void(bool)>& meanwhile) {
+  Step attended{&meanwhile, std::chrono::microseconds(every_us)};
+  attended.due = Clock::now() + attended.interval;
+  pthread_getcpuclockid(pthread_self(), &attended.processor_clock);
+  attended.used = ReadClock(attended.processor_clock);
   std::unique_lock lock(mutex_);
+  ORRERY_CHECK(step_.meanwhile == nullptr);
+  step_ = attended;
   if (!thread_.joinable()) thread_ = std::thread([this] { Work(); });
-  std::chrono::nanoseconds used = ProcessorTimeOf(thread_);
-  step_ = &step;
-  changed_.notify_all();
-  const auto is_done = [this] { return step_ == nullptr; };
-  while (!changed_.wait_for(lock, std::chrono::microseconds(every_us), is_done)) {
-    lock.unlock();
-    const auto before = std::exchange(used, ProcessorTimeOf(thread_));
-    meanwhile(used - before >= kLeastWork);
-    lock.lock();
-  }
+  const bool would_be_late = attended.due < wakes_at_;
+  lock.unlock();
+  if (would_be_late) changed_.notify_one();
+  step();
+  lock.lock();
+  step_.meanwhile = nullptr;
 }
 
+// It also waits for the time of a step that has ended. The steps that begin until then need not wake it.
 void SideThread::Work() {
   std::unique_lock lock(mutex_);
-  while (true) {
-    changed_.wait(lock, [this] { return step_ != nullptr || stop_; });
-    if (step_ == nullptr) return;
-    lock.unlock();
-    (*step_)();
-    lock.lock();
-    step_ = nullptr;
-    changed_.notify_all();
+  while (!stop_) {
+    if (Clock::now() < step_.due) {
+      changed_.wait_until(lock, wakes_at_ = step_.due);
+    } else if (step_.meanwhile == nullptr) {
+      wakes_at_ = Clock::time_point::max();
+      changed_.wait(lock);
+    } else {
+      const auto before = std::exchange(step_.used, ReadClock(step_.processor_clock));
+      (*step_.meanwhile)(step_.used - before >= kLeastWork);
+      step_.due = Clock::now() + step_.interval;
+    }
   }
 }
 

@@ -52,10 +52,9 @@ std::unique_ptr<runtime::Stream> SimMachine::Connect(size_t /*index*/, const std
   CheckFailed("a simulated node follows no other server", __FILE__, __LINE__);
 }
 
-// The other thread may begin late, and the loop's thread may wake just before it learns that the step is
-// done.
-void SimMachine::RunAside(size_t /*index*/, const std::function<void()>& step, uint64_t /*every_us*/,
-                          const std::function<void(bool)>& meanwhile) {
+// The other thread may wake just before the step begins, or just after it is done.
+void SimMachine::RunAttended(size_t /*index*/, const std::function<void()>& step, uint64_t /*every_us*/,
+                             const std::function<void(bool)>& meanwhile) {
   if (node_.chance().Below(2) == 0) meanwhile(true);
   step();
   if (node_.chance().Below(2) == 0) meanwhile(true);

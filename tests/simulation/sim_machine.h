@@ -70,8 +70,8 @@ class SimMachine final : public server::Machine, private server::Disk {
                                                 runtime::PeerTransportHooks hooks) override;
   std::unique_ptr<runtime::Stream> Connect(size_t index, const std::string& host, uint16_t port,
                                            runtime::StreamHandler& handler) override;
-  void RunAside(size_t index, const std::function<void()>& step, uint64_t every_us,
-                const std::function<void(bool)>& meanwhile) override;
+  void RunAttended(size_t index, const std::function<void()>& step, uint64_t every_us,
+                   const std::function<void(bool)>& meanwhile) override;
   void StopAccepting() override { accepts_clients_ = false; }
   void Stop() override;
 

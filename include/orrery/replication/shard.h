@@ -59,8 +59,8 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
     /// Called during turns that process many bytes. May send gossip, and should pass the transport's output
     /// to the system. May be empty.
     std::function<void()> sign_of_life;
-    /// Runs a step that processes this many bytes, and returns when it is done. May run a long step on
-    /// another thread, and give signs of life meanwhile. If empty, steps run directly.
+    /// Runs a step that processes this many bytes, and returns when it is done. During a long step, another
+    /// thread may give signs of life. If empty, steps run directly.
     std::function<void(size_t bytes, const std::function<void()>& step)> run_step;
     std::function<void(const std::string&)> log;
     /// Receives Roles::pause_id, once the paused work has ended on this loop. Needed only if views pause.

@@ -36,7 +36,7 @@ bool LongCommands::Start(ExecutionPtr* execution, storage::Transaction&& transac
     return true;
   }
   spare_->execution = std::move(*execution);
-  spare_->bytes = spare_->breaks = 0;
+  spare_->bytes = 0;
   spare_->script = {};
   spare_->transaction.emplace(std::move(transaction));
   if (context_.work.ResultOf(step_bytes, [&] { return Enter(spare_.get(), Until::kNextBreak); })) {
@@ -63,14 +63,10 @@ SlotId LongCommands::NextPaused() {
   return std::ranges::max_element(paused_, {}, bytes_of)->first;
 }
 
-// A long step runs on another thread, and that switch takes as long as a short step. So a step counts as long
-// only if it has no break, or if the command has done so much that it may copy or free much data in one go.
+// Each step counts as long, because the command may copy or free much data in one go.
 ExecutionPtr LongCommands::Resume(SlotId slot, Until until) {
-  constexpr size_t kShortBreaksMax = 64;
-  constexpr size_t kShortBytesMax = size_t{16} << 20;
   Job& job = *paused_.at(slot);
-  const bool is_long = until == Until::kEnd || ++job.breaks > kShortBreaksMax || job.bytes > kShortBytesMax;
-  const size_t step_bytes = std::max(job.execution->step_bytes, is_long ? WorkMeter::kLongStepBytes : 0);
+  const size_t step_bytes = std::max(job.execution->step_bytes, WorkMeter::kLongStepBytes);
   if (!context_.work.ResultOf(step_bytes, [&] { return Enter(&job, until); })) return nullptr;
   ExecutionPtr ended = std::move(job.execution);
   paused_.erase(slot);

@@ -54,8 +54,7 @@ class LongCommands final : public storage::Breaks {
     std::unique_ptr<Fiber> fiber;
     ExecutionPtr execution;
     std::optional<storage::Transaction> transaction;
-    size_t bytes = 0;  ///< that it has read and written, and may thus keep in memory
-    size_t breaks = 0;
+    size_t bytes = 0;          ///< that it has read and written, and may thus keep in memory
     OverstayingScript script;  ///< has no request unless the command overstays
   };
 

@@ -16,25 +16,25 @@ class LongSteps {
   LongSteps(NodeShared* shared, size_t loop, std::function<void()> sign_of_life)
       : shared_(*shared), loop_(loop), sign_of_life_(std::move(sign_of_life)) {}
 
-  /// Runs a step that handles this many bytes, and returns when it is done. A long one runs on another
-  /// thread, while this one gives signs of life.
+  /// Runs a step that handles this many bytes, and returns when it is done. During a long one, another
+  /// thread gives signs of life.
   void Run(size_t bytes, const std::function<void()>& step);
   /// Call it from time to time during a long turn.
   void SignOfLife();
-  /// The store has passed some thousand rows. May be called by a step on the other thread.
+  /// The store has passed some thousand rows.
   void OnScanProgress();
 
   LoopPulse& pulse() { return pulse_; }
 
  private:
   bool MayTakeLong(size_t bytes);
-  void RunAside(size_t bytes, const std::function<void()>& step);
+  void RunAttended(size_t bytes, const std::function<void()>& step);
 
   NodeShared& shared_;
   const size_t loop_;
   const std::function<void()> sign_of_life_;
   LoopPulse pulse_;
-  bool is_aside_ = false;
+  bool is_attended_ = false;
 };
 
 }  // namespace orrery::server

@@ -6,8 +6,8 @@
 
 namespace orrery::server {
 
-/// Shows a loop's progress to the node's other loops. Only the loop's own thread writes it, with plain stores
-/// because this happens on every commit. Any thread may read it.
+/// Shows a loop's progress to the node's other loops. Only the loop writes it, or its SideThread during a
+/// step. They use plain stores, because this happens on every commit. Any thread may read it.
 class LoopPulse {
  public:
   /// Call this several times a second while the loop runs, and during long steps.

@@ -40,9 +40,9 @@ class Machine {
   /// See LoopParts::connect.
   virtual std::unique_ptr<runtime::Stream> Connect(size_t loop, const std::string& host, uint16_t port,
                                                    runtime::StreamHandler& handler) = 0;
-  /// See runtime::SideThread::Run.
-  virtual void RunAside(size_t loop, const std::function<void()>& step, uint64_t every_us,
-                        const std::function<void(bool)>& meanwhile) = 0;
+  /// See runtime::SideThread::Attend.
+  virtual void RunAttended(size_t loop, const std::function<void()>& step, uint64_t every_us,
+                           const std::function<void(bool)>& meanwhile) = 0;
 
   /// The node wants no more clients. On the first loop.
   virtual void StopAccepting() = 0;

@@ -54,9 +54,9 @@ class RealMachine final : private Machine {
                                                 runtime::PeerTransportHooks hooks) override;
   std::unique_ptr<runtime::Stream> Connect(size_t index, const std::string& host, uint16_t port,
                                            runtime::StreamHandler& handler) override;
-  void RunAside(size_t index, const std::function<void()>& step, uint64_t every_us,
-                const std::function<void(bool)>& meanwhile) override {
-    threads_[index].side.Run(step, every_us, meanwhile);
+  void RunAttended(size_t index, const std::function<void()>& step, uint64_t every_us,
+                   const std::function<void(bool)>& meanwhile) override {
+    threads_[index].side.Attend(step, every_us, meanwhile);
   }
   void StopAccepting() override { client_ports_->Close(); }
   void Stop() override { loop(0).Stop(); }

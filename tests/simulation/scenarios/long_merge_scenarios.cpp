@@ -124,8 +124,8 @@ TEST_F(SlowImageScenario, AReturningHomeCatchesUpBeforeOthersMergeFromIt) {
   Send(home(0), 'a', "SET", {"only here"});
   RunFor(5'000);
   cluster().CrashNode(home(0), SIZE_MAX, 1000);
-  Isolate({home(0)}, false);
   WriteWithoutTheFirstHome();
+  Isolate({home(0)}, false);  // only now, because a dead node's last bytes may still arrive
   cluster().StartNode(home(0));
   RunUntil([this] { return StatsOf(home(1)).merge_bytes > 0; });
   EXPECT_EQ(StatsOf(home(0)).merges_done, 1U);

@@ -42,17 +42,13 @@ TEST(LargeElementsScenario, ReadOfAFewLargeRowsPauses) {
   EXPECT_TRUE(pauses({"SMEMBERS", set}));
 }
 
-TEST_F(LongWorkScenario, OnlyACommandWithManyBreaksGoesOnAside) {
-  const auto add_and_read = [this](int members) {
-    Send(home(0), WithMembers("SADD", set_, members));
-    RunFor(kNoticedUs);
-    const uint64_t paused = Times("command paused"), aside = Times("long step with signs of life");
-    EXPECT_TRUE(Do(home(0), 'm', "SMEMBERS").starts_with("*" + std::to_string(members)));
-    EXPECT_GT(Times("command paused"), paused);
-    return Times("long step with signs of life") - aside;
-  };
-  EXPECT_EQ(add_and_read(10), 0U);
-  EXPECT_GT(add_and_read(200), 0U);
+TEST_F(LongWorkScenario, EachStepAfterABreakMayGiveSignsOfLife) {
+  Send(home(0), WithMembers("SADD", set_, 10));
+  RunFor(kNoticedUs);
+  const uint64_t paused = Times("command paused"), attended = Times("long step with signs of life");
+  EXPECT_TRUE(Do(home(0), 'm', "SMEMBERS").starts_with("*10"));
+  EXPECT_GT(Times("command paused"), paused);
+  EXPECT_GT(Times("long step with signs of life"), attended);
   Settle();
 }
 
