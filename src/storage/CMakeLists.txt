@@ -7,8 +7,8 @@ orrery_module(storage
     batch/buffered_row_store.cpp batch/deleted_ranges.cpp batch/hash_index.cpp batch/merged_cursor.cpp
     batch/pending_batch.cpp
     hints/hint_store.cpp
-    resident/checkpointer.cpp resident/commits.cpp resident/dirty_states.cpp resident/due_walk.cpp
-    resident/entries.cpp resident/entry.cpp resident/entry_table.cpp resident/patches.cpp
+    resident/checkpointer.cpp resident/commits.cpp resident/delayed_changes.cpp resident/dirty_states.cpp
+    resident/due_walk.cpp resident/entries.cpp resident/entry.cpp resident/entry_table.cpp resident/patches.cpp
     resident/read_ahead.cpp resident/resident_cursor.cpp resident/resident_store.cpp resident/row_journal.cpp
     resident/slot_load.cpp resident/warm_up.cpp
     rocks/disk_readers.cpp rocks/large_entries.cpp rocks/rocks_cursor.cpp rocks/rocks_database.cpp

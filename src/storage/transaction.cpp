@@ -298,10 +298,13 @@ void Transaction::NoteAbsent(std::string_view row_key) {
   // After RemoveScope, rows may seem absent although the store has them.
   if (!scopes_.empty() || (next != touched_.end() && next->first == row_key)) return;
   if (Unshelve(row_key, next) != nullptr) return;
-  // The row is about to be added.
-  store_->PrefetchKey(store_->HintFor(Table::kRows, SlotRowKey(context_.slot, row_key)));
+  Prefetch(row_key);  // it is about to be added
   BeginPeeked(row_key).before.Clear();
   TouchPeeked(next);
+}
+
+void Transaction::Prefetch(std::string_view row_key) const {
+  store_->PrefetchKey(store_->HintFor(Table::kRows, SlotRowKey(context_.slot, row_key)));
 }
 
 Row Transaction::GetBefore(std::string_view row_key) {

@@ -24,7 +24,8 @@ namespace {
 
 class ResidentModel {
  public:
-  explicit ResidentModel(uint64_t seed) : random_(seed), states_(1) {
+  explicit ResidentModel(uint64_t seed)
+      : tables_{Table::kRows, seed % 3 == 0 ? Table::kExpiry : Table::kIndex}, random_(seed), states_(1) {
     if (!OneIn(4)) limits_.memory_bytes = random_.Below(8'000);
     if (!OneIn(4)) limits_.journal_bytes = random_.Below(4'000);
     if (OneIn(2)) limits_.large_value_bytes = 20 + random_.Below(150);
@@ -49,10 +50,10 @@ class ResidentModel {
   }
 
  private:
-  static constexpr std::array kUsed = {Table::kRows, Table::kIndex};
+  static constexpr size_t kTables = 2;
   static constexpr SlotId kSlots = 2;
   using Map = std::map<std::string, std::string>;
-  using State = std::array<Map, kUsed.size() + 1>;  // the last has the states of the slots
+  using State = std::array<Map, kTables + 1>;  // the last has the states of the slots
 
   bool OneIn(uint64_t n) { return random_.Below(n) == 0; }
   void Expect(bool holds, const std::string& what) {
@@ -109,15 +110,15 @@ class ResidentModel {
     if (OneIn(30)) {
       const std::string prefix = DrawPrefixOf(key);
       const std::string end = OneIn(2) ? key : "";
-      store_->DeletePrefix(kUsed[t], prefix, end);
+      store_->DeletePrefix(tables_[t], prefix, end);
       std::erase_if(
           map, [&](auto& row) { return row.first.starts_with(prefix) && (end.empty() || row.first < end); });
     } else if (OneIn(3)) {
-      store_->Delete(kUsed[t], key);
+      store_->Delete(tables_[t], key);
       map.erase(key);
     } else {
       map[key] = DrawValue(map[key]);
-      OneIn(2) ? store_->Put(kUsed[t], key, map[key]) : store_->PutOwned(kUsed[t], key, map[key]);
+      OneIn(2) ? store_->Put(tables_[t], key, map[key]) : store_->PutOwned(tables_[t], key, map[key]);
     }
   }
 
@@ -132,7 +133,8 @@ class ResidentModel {
   void Read(size_t t) {
     const std::string key = DrawKey();
     const auto found = now_[t].find(key);
-    Expect(ReadOne(*store_, kUsed[t], key) == (found == now_[t].end() ? "(none)" : found->second), "a read");
+    Expect(ReadOne(*store_, tables_[t], key) == (found == now_[t].end() ? "(none)" : found->second),
+           "a read");
   }
 
   // Reads end in any order, and often much later.
@@ -145,7 +147,7 @@ class ResidentModel {
     }
     const std::string key = DrawKey();
     const DiskRead read =
-        OneIn(2) ? DiskRead{kUsed[t], key} : DiskRead{kUsed[t], DrawPrefixOf(key), 1 + random_.Below(8)};
+        OneIn(2) ? DiskRead{tables_[t], key} : DiskRead{tables_[t], DrawPrefixOf(key), 1 + random_.Below(8)};
     const bool lacks = read.is_walk() ? store_->LacksRun(read.table, read.key, key, read.rows_max)
                                       : store_->Lacks(read.table, key);
     Expect(!lacks || store_->MayLack(LeadingSlot(key)), "what a slot may lack");
@@ -156,7 +158,7 @@ class ResidentModel {
   void Walk(size_t t, bool is_outer) {
     const std::string from = DrawKey();
     const std::string prefix = DrawPrefixOf(from);
-    const auto cursor = store_->Scan(kUsed[t], prefix, from);
+    const auto cursor = store_->Scan(tables_[t], prefix, from);
     const Rows rows = Range(now_[t], prefix, from);
     const size_t skipped = OneIn(3) ? random_.Below(rows.size() + 2) : 0;
     if (skipped > 0) cursor->Skip(skipped);
@@ -172,7 +174,7 @@ class ResidentModel {
 
   void WalkInRuns(size_t t) {
     const std::string prefix = DrawPrefixOf(DrawKey());
-    const auto cursor = store_->Scan(kUsed[t], prefix);
+    const auto cursor = store_->Scan(tables_[t], prefix);
     Rows passed;
     while (cursor->Valid()) {
       std::string end = DrawKey();
@@ -208,7 +210,7 @@ class ResidentModel {
     const auto slot = static_cast<SlotId>(random_.Below(kSlots));
     const std::string prefix = SlotPrefix(slot);
     const auto snapshot = store_->TakeSnapshot({&slot, 1});
-    Expect(ReadAll(snapshot->Scan(kUsed[t], prefix)) == Range(now_[t], prefix, prefix), "a snapshot");
+    Expect(ReadAll(snapshot->Scan(tables_[t], prefix)) == Range(now_[t], prefix, prefix), "a snapshot");
   }
 
   void Crash() {
@@ -220,9 +222,9 @@ class ResidentModel {
     // memory.
     Open();
     now_ = {};
-    for (size_t t = 0; t < kUsed.size(); ++t) {
+    for (size_t t = 0; t < kTables; ++t) {
       for (SlotId slot = 0; slot < kSlots; ++slot) {
-        for (auto& row : ReadAll(*store_, kUsed[t], SlotPrefix(slot))) now_[t].insert(std::move(row));
+        for (auto& row : ReadAll(*store_, tables_[t], SlotPrefix(slot))) now_[t].insert(std::move(row));
       }
     }
     for (auto& row : ReadAll(*store_, Table::kSlots, std::string(1, '\0')))
@@ -233,7 +235,7 @@ class ResidentModel {
   }
 
   void Step() {
-    const size_t t = random_.Below(kUsed.size());
+    const size_t t = random_.Below(kTables);
     const uint64_t dice = random_.Below(1000);
     if (dice < 10) return WarmUp();
     if (dice < 50) return ChangeSlotState();
@@ -246,10 +248,11 @@ class ResidentModel {
     if (dice < 980) return CompareSnapshot(t);
     if (dice < 983) return store_->ForgetCachedRows();
     if (dice < 986)
-      return Expect(ReadAll(*store_, kUsed[t]) == Range(now_[t], "", ""), "a walk of all slots");
+      return Expect(ReadAll(*store_, tables_[t]) == Range(now_[t], "", ""), "a walk of all slots");
     Crash();
   }
 
+  const std::array<Table, kTables> tables_;
   runtime::SeededRandom random_;
   ResidentLimits limits_;
   MemoryDatabase database_;
@@ -291,6 +294,7 @@ INSTANTIATE_TEST_SUITE_P(All, ResidentMutationDeathTest,
                          testing::Values("carried-change-not-journaled", "checkpoint-omits-deletions",
                                          "doomed-entry-checkpointed", "edit-of-another-value",
                                          "gap-stays-known-after-eviction", "late-entry-never-ordered",
+                                         "delayed-changes-overtaken", "delayed-changes-miss-their-commit",
                                          "image-before-checkpoint", "journal-overrides-a-stored-value",
                                          "patch-without-a-base", "range-deletion-not-journaled",
                                          "record-deleted-early", "read-replaces-a-dirty-entry",

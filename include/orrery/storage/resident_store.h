@@ -21,6 +21,7 @@ namespace orrery::storage {
 namespace resident {
 struct Change;
 class Checkpointer;
+class DelayedChanges;
 class Entries;
 class Entry;
 class RowJournal;
@@ -53,7 +54,7 @@ struct ResidentLimits {
   size_t large_record_bytes = size_t{4} << 20;
   /// If a row of this size changes only a little, the journal gets an edit instead of the row. A recovery may
   /// have to read each such row from its table, so there must not be too many.
-  size_t edited_bytes_min = size_t{8} << 10;
+  size_t edited_bytes_min = size_t{2} << 10;
   /// A range with at most this many keys, all in memory, is deleted key by key.
   size_t single_deletions = 1024;
   /// The entries of a larger range are freed later, this many in each turn.
@@ -179,6 +180,10 @@ class ResidentStore final : public RowStore {
   void Keep(const DiskRead& read);
   void WriteStates(std::string_view prefix) const;
   Entry* FindOrAdd(Table table, std::string_view key, size_t value_bytes) const;
+  void PutEntry(Entry* entry, std::string_view value);
+  void DeleteEntry(Entry* entry);
+  void ApplyDelayed(const resident::Change& change, uint64_t hash);
+  void CatchUpOn(Table table) const;
   bool GoesToJournal(size_t value_bytes) const;
   void BypassJournal(Entry* entry);
   void NoteStored(Entry* entry, std::optional<std::string_view> value);
@@ -203,6 +208,7 @@ class ResidentStore final : public RowStore {
   const std::unique_ptr<resident::Entries> entries_;
   const std::unique_ptr<ScanProgress> progress_;
   const std::unique_ptr<resident::SlotWrites> writes_;
+  const std::unique_ptr<resident::DelayedChanges> delayed_;
   std::unique_ptr<resident::RowJournal> journal_;
   std::unique_ptr<resident::Checkpointer> checkpointer_;
   std::unique_ptr<resident::WarmUp> warm_up_;

@@ -204,6 +204,8 @@ class Transaction {
   }
   /// Lets later calls skip reading this row. REQUIRES: it does not exist, or this command has touched it.
   void NoteAbsent(std::string_view row_key);
+  /// For a row that will soon be used. Only speeds that up.
+  void Prefetch(std::string_view row_key) const;
   /// Calls visit for each row whose key begins with prefix, in order, until it returns false. Begins
   /// at `from`, or at the first row if it is empty. Includes the command's own changes. visit must
   /// not change rows. A walk over a whole key or collection sets status() if the store has skipped rows.

@@ -158,7 +158,7 @@ void Checkpointer::WriteFound(Carry carry) {
     if (IsWorthCarrying(*entry) &&
         TryCarry({Change::Kind::kPut, entry->table(), entry->key(), entry->value()}, carry)) {
       entry->is_hot = false;
-      ++entry->times_carried;
+      if (entry->times_carried < kCarriesMax) ++entry->times_carried;
       entries_.MarkClean(entry);
       entries_.MarkDirty(entry, journal_.open().number);
     } else {

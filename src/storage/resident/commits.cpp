@@ -7,6 +7,7 @@
 #include "orrery/base/marks.h"
 #include "orrery/storage/resident_store.h"
 #include "storage/resident/checkpointer.h"
+#include "storage/resident/delayed_changes.h"
 #include "storage/resident/entries.h"
 #include "storage/resident/patches.h"
 #include "storage/resident/row_journal.h"
@@ -17,10 +18,11 @@
 namespace orrery::storage {
 
 bool ResidentStore::HasPending() const {
-  return journal_->open_bytes() > 0 || disk_->HasPending();
+  return journal_->open_bytes() > 0 || !delayed_->empty() || disk_->HasPending();
 }
 
 Status ResidentStore::Commit(Durability durability) {
+  if (!ORRERY_MUTATION("delayed-changes-miss-their-commit")) delayed_->Apply();
   checkpointer_->CloseRecord();
   if (limits_.journal_bytes > journal_cap_) FitJournalToCap();
   Status committed = disk_->Commit(durability);
@@ -43,6 +45,7 @@ void ResidentStore::Fail(const Status& cause) {
   if (!failure_.ok()) return;
   failure_ = cause;
   if (warm_up_ != nullptr) warm_up_->Stop();
+  delayed_->Drop();
   entries_->Clear();
   NewJournal();
 }
@@ -89,6 +92,7 @@ void ResidentStore::DoChores() {
 
 void ResidentStore::CheckpointAll() {
   const bool is_within_a_turn = HasPending();
+  delayed_->Apply();
   journal_->Close();
   checkpointer_->EmptyJournal();
   if (!is_within_a_turn && HasPending()) static_cast<void>(Commit(Durability::kMemory));

@@ -41,14 +41,24 @@ void DeleteAllOf(Link* head) {
 
 }  // namespace
 
-Order::Position Order::Seek(std::string_view key) {
+bool Order::StepTo(const Wanted& wanted) {
   Position& at = last_used;
   const ByKey less;
+  if (at != entries.end() && less(*at, wanted)) return ++at == entries.end() || !less(*at, wanted);
+  const auto follows_smaller = [&] { return at == entries.begin() || less(*std::prev(at), wanted); };
+  if (follows_smaller()) return true;
+  --at;
+  return follows_smaller();
+}
+
+Order::Position Order::Seek(std::string_view key) {
+  Position& at = last_used;
   Wanted wanted{RankOf(table, key), key};
-  const bool is_near = at != entries.end() && less(*at, wanted)
-                           ? ++at == entries.end() || !less(*at, wanted)
-                           : at == entries.begin() || less(*std::prev(at), wanted);
-  if (!is_near) at = entries.lower_bound(wanted);
+  if (!StepTo(wanted)) {
+    at = entries.lower_bound(wanted);
+    if (at != entries.begin()) PrefetchBytes(*std::prev(at), 2 * kCacheLineBytes);
+    if (at != entries.end()) PrefetchBytes(*at, 2 * kCacheLineBytes);
+  }
   // Tails may have misled the search. They have not if both neighbors are on the right side.
   const auto is_misplaced = [&](RankedEntry entry, bool is_before) {
     const bool tails_decided = entry.rank().head == wanted.rank.head && entry.rank().tail != wanted.rank.tail;
@@ -174,7 +184,22 @@ Order::Position Entries::DropIfNeedless(Order* order, Order::Position at) {
 // Only a complete order has late entries, and it stays complete without an absent key.
 void Entries::DropIfNeedless(const Entry& entry) {
   Order& order = OrderWithoutLateEntries(entry.table(), LeadingSlot(entry.key()));
-  DropIfNeedless(&order, order.Seek(entry.key()));
+  const Order::Position before = order.last_used;
+  const Order::Position at = order.Seek(entry.key());
+  if (at == before || std::next(at) == before) PrefetchNextOfQueue(order, at, /*is_at_front=*/at == before);
+  DropIfNeedless(&order, at);
+}
+
+// Neighbors that go one after the other are the end of a queue. That has long left the processor's cache.
+void Entries::PrefetchNextOfQueue(const Order& order, Order::Position gone, bool is_at_front) const {
+  Order::Tree::const_iterator at = gone;
+  const auto step = [&] {
+    if (!is_at_front && at == order.entries.begin()) return false;
+    return (is_at_front ? ++at : --at) != order.entries.end();
+  };
+  if (!step()) return;
+  PrefetchForRetiring(**at);
+  if (step()) PrefetchBytes(*at, 4 * kCacheLineBytes);
 }
 
 void Entries::SetValue(Entry* entry, std::string_view value) {
@@ -230,6 +255,16 @@ size_t Entries::CollectDirty(SlotId slot, const Due& due, std::vector<Entry*>* f
   return count;
 }
 
+void Entries::PrefetchForChanging(Table table, std::string_view key, uint64_t hash) const {
+  const SlotId slot = LeadingSlot(key);
+  const Entry* const entry = table_.Find(table, key, hash);
+  PrefetchBytes(dirty_[slot].previous, sizeof(Link));
+  if (entry == nullptr) return;
+  PrefetchBytes(entry->previous, sizeof(Link));
+  PrefetchBytes(entry->next, sizeof(Link));
+  if (entry->is_ordered) PrefetchBytes(&(*orders_[slot])[NumberOf(table)], sizeof(Order));
+}
+
 // The nearer a slot is, the more links of its list have arrived.
 void Entries::PrefetchDirtyAfter(size_t slot) const {
   constexpr int kSlotsAhead = 5;
@@ -276,7 +311,8 @@ void Entries::Free(Entry* entry) {
 }
 
 void Entries::Forget(Entry* entry) {
-  if (entry->is_ordered || IsLate(*entry)) {
+  if (IsLate(*entry)) OrderLateEntries(LeadingSlot(entry->key()));
+  if (entry->is_ordered) {
     Order& order = OrderOf(entry->table(), LeadingSlot(entry->key()));
     TakeOutOfOrder(&order, order.Seek(entry->key()));
   }

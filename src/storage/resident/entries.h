@@ -59,8 +59,10 @@ struct Order {
   using Tree = absl::btree_set<RankedEntry, ByKey>;
   using Position = Tree::iterator;
 
-  /// The first entry that is not less. Fast if that is the last position used, or the next one.
+  /// The first entry that is not less. Fast if that is the last position used, or one beside it.
   Position Seek(std::string_view key);
+  /// Whether last_used is that position, perhaps after a step.
+  bool StepTo(const Wanted& wanted);
   Gap& GapBefore(Position at) { return at == entries.begin() ? first_gap : (*std::prev(at))->gap; }
 
   Tree entries;
@@ -130,8 +132,7 @@ class Entries {
 
   /// Makes a clean entry that is in no order, in the state kUnknown. REQUIRES: the key has none.
   Entry* Add(Table table, std::string_view key, uint64_t hash, size_t value_bytes);
-  Entry* FindOrAdd(Table table, std::string_view key, size_t value_bytes) {
-    const uint64_t hash = HashEntry(table, key);
+  Entry* FindOrAdd(Table table, std::string_view key, uint64_t hash, size_t value_bytes) {
     Entry* const known = Find(table, key, hash);
     return known != nullptr ? known : Add(table, key, hash, value_bytes);
   }
@@ -168,6 +169,9 @@ class Entries {
     PrefetchBytes(&dirty_[slot], sizeof(Link));
     PrefetchBytes(&late_[slot], 1);
   }
+  void PrefetchFindOrder(SlotId slot) const { PrefetchBytes(&orders_[slot], 1); }
+  /// Prefetches what a put or deletion changes besides the key's entry. Call this once that has arrived.
+  void PrefetchForChanging(Table table, std::string_view key, uint64_t hash) const;
   /// For a sweep that has come to this slot: prefetches the oldest dirty entries of the next ones.
   void PrefetchDirtyAfter(size_t slot) const;
 
@@ -207,6 +211,7 @@ class Entries {
   void DoomWithTree(Order* order, Order::Position first, Order::Position last);
   void RefillDoomed();
   void Retire(Entry* entry);
+  void PrefetchNextOfQueue(const Order& order, Order::Position gone, bool is_at_front) const;
   void PrefetchForRetiring(const Entry& entry) const;
   bool RetireIfDoomed(Entry* entry);
   void Free(Entry* entry);

@@ -1,5 +1,6 @@
 #include "storage/resident/entry.h"
 
+#include <algorithm>
 #include <new>
 
 namespace orrery::storage::resident {
@@ -8,20 +9,23 @@ namespace {
 constexpr size_t kInlineBytesMax = 512;
 // A value often grows by a few bytes, because the counter of its dot does.
 constexpr size_t kSpareBytes = 2;
-constexpr size_t kAllocationStep = 16;
 constexpr size_t kTableAndOrderBytes = 56;
+
+static_assert(sizeof(Entry) == sizeof(Link) + 16);
+static_assert(kTableCount <= 8, "Entry has three bits for its table");
 
 }  // namespace
 
 Entry::Entry(Table table, size_t key_size, size_t inline_bytes)
-    : value_(reinterpret_cast<char*>(this + 1) + key_size),
-      key_size_(static_cast<uint32_t>(key_size)),
-      inline_bytes_(static_cast<uint16_t>(inline_bytes)),
+    : key_size_(static_cast<uint32_t>(key_size)),
+      inline_steps_(static_cast<uint8_t>(inline_bytes / kAllocationStep)),
       table_(table) {}
 
 Entry* Entry::New(Table table, std::string_view key, size_t value_bytes) {
+  static_assert(sizeof(Entry) % kAllocationStep == 0);
   const size_t fixed = sizeof(Entry) + key.size();
-  const size_t wanted = fixed + (value_bytes <= kInlineBytesMax ? value_bytes + kSpareBytes : 0);
+  const size_t inline_bytes = value_bytes <= kInlineBytesMax ? value_bytes + kSpareBytes : 0;
+  const size_t wanted = fixed + std::max(inline_bytes, sizeof(Outside));
   const size_t bytes = (wanted + kAllocationStep - 1) / kAllocationStep * kAllocationStep;
   auto* const memory = static_cast<char*>(::operator new(bytes));
   key.copy(memory + sizeof(Entry), key.size());
@@ -29,34 +33,37 @@ Entry* Entry::New(Table table, std::string_view key, size_t value_bytes) {
 }
 
 void Entry::Delete(Entry* entry) {
-  entry->Reserve(0);
+  entry->ClearValue(State::kUnknown);
   entry->~Entry();
   ::operator delete(entry);
 }
 
 size_t Entry::cost() const {
-  return sizeof(Entry) + key_size_ + inline_bytes_ + outside_bytes_ + kTableAndOrderBytes;
+  const size_t outside_bytes = has_outside() ? outside().capacity : 0;
+  return sizeof(Entry) + key_size_ + inline_bytes() + outside_bytes + kTableAndOrderBytes;
 }
 
-// The bytes of the old value are lost.
-void Entry::Reserve(size_t bytes) {
-  const bool fits_inline = bytes <= inline_bytes_;
-  if (!fits_inline && bytes <= outside_bytes_ && bytes >= outside_bytes_ / 2) return;
-  const size_t spare = bytes > outside_bytes_ && outside_bytes_ > 0 ? bytes / 4 : kSpareBytes;
-  if (outside_bytes_ > 0) delete[] value_;
-  outside_bytes_ = fits_inline ? 0 : static_cast<uint32_t>(bytes + spare);
-  value_ = fits_inline ? inline_value() : new char[outside_bytes_];
+// Returns the place for a value of this size. The bytes of the old one are lost.
+char* Entry::MakeRoomFor(size_t bytes) {
+  const Outside old = has_outside() ? outside() : Outside();
+  const bool fits_inline = bytes <= inline_bytes();
+  if (!fits_inline && bytes <= old.capacity && bytes >= old.capacity / 2) return old.bytes;
+  delete[] old.bytes;
+  if (fits_inline) return after_key();
+  const size_t capacity = bytes + (bytes > old.capacity && old.capacity > 0 ? bytes / 4 : kSpareBytes);
+  const Outside made{new char[capacity], static_cast<uint32_t>(capacity)};
+  std::memcpy(after_key(), &made, sizeof(made));
+  return made.bytes;
 }
 
 void Entry::SetValue(std::string_view value) {
-  Reserve(value.size());
-  value.copy(value_, value.size());
+  value.copy(MakeRoomFor(value.size()), value.size());
   value_size_ = static_cast<uint32_t>(value.size());
   state_ = State::kPresent;
 }
 
 void Entry::ClearValue(State state) {
-  Reserve(0);
+  if (has_outside()) delete[] outside().bytes;
   state_ = state;
 }
 

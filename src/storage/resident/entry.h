@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <string_view>
 
 #include "orrery/storage/row_store.h"
@@ -55,7 +56,9 @@ class Entry : public Link {
 
   std::string_view key() const { return {reinterpret_cast<const char*>(this + 1), key_size_}; }
   /// REQUIRES: state() == kPresent.
-  std::string_view value() const { return {value_, value_size_}; }
+  std::string_view value() const {
+    return {value_size_ <= inline_bytes() ? after_key() : outside().bytes, value_size_};
+  }
   /// For a deleted key, this is the size of its last value.
   size_t value_size() const { return value_size_; }
   State state() const { return state_; }
@@ -70,26 +73,42 @@ class Entry : public Link {
   void ClearValue(State state);
 
  private:
+  /// The own allocation of a value that does not fit the entry. This then takes the value's place.
+  struct [[gnu::packed]] Outside {
+    char* bytes;
+    uint32_t capacity;
+  };
+  static constexpr size_t kAllocationStep = 16;
+
   Entry(Table table, size_t key_size, size_t inline_bytes);
   ~Entry() = default;
-  char* inline_value() { return reinterpret_cast<char*>(this + 1) + key_size_; }
-  void Reserve(size_t bytes);
+  const char* after_key() const { return reinterpret_cast<const char*>(this + 1) + key_size_; }
+  char* after_key() { return reinterpret_cast<char*>(this + 1) + key_size_; }
+  /// The allocation ends at a multiple of kAllocationStep.
+  size_t inline_bytes() const {
+    return inline_steps_ * kAllocationStep + -size_t{key_size_} % kAllocationStep;
+  }
+  bool has_outside() const { return state_ == State::kPresent && value_size_ > inline_bytes(); }
+  /// REQUIRES: has_outside().
+  Outside outside() const {
+    Outside found;
+    std::memcpy(&found, after_key(), sizeof(found));
+    return found;
+  }
+  char* MakeRoomFor(size_t bytes);
 
-  char* value_;
+  // Memory has millions of entries, so all this is packed into 16 bytes.
   uint32_t key_size_;
   uint32_t value_size_ = 0;
-  uint32_t outside_bytes_ = 0;  // the size of the value's own allocation, if it has one
-  uint16_t inline_bytes_;
-  Table table_;
-  State state_ = State::kUnknown;
+  uint8_t inline_steps_;
+  Table table_ : 3;
+  State state_ : 2 = State::kUnknown;
 
  public:
-  /// The journal record with the first change that the disk lacks. Only the lower bits of its number.
-  uint32_t dirty_since = 0;
+  /// How often a sweep has carried it since it became dirty (Checkpointer).
+  uint8_t times_carried : 3 = 0;
   /// The keys between this entry and the next one of its slot's order.
   Gap gap = Gap::kUnknown;
-  /// How often a sweep has carried it since it became dirty (Checkpointer).
-  uint8_t times_carried = 0;
   bool is_ordered : 1 = false;
   /// The disk lacks its latest change.
   bool is_dirty : 1 = false;
@@ -101,6 +120,8 @@ class Entry : public Link {
   bool may_be_stored : 1 = true;
   /// False if the last thing that the journal says of the key is that the disk has it.
   bool may_be_journaled : 1 = true;
+  /// The journal record with the first change that the disk lacks. Only the lower bits of its number.
+  uint32_t dirty_since = 0;
 };
 
 /// An empty end is no limit.

@@ -9,6 +9,7 @@
 #include "orrery/storage/row_key.h"
 #include "orrery/storage/slot_row_key.h"
 #include "storage/resident/checkpointer.h"
+#include "storage/resident/delayed_changes.h"
 #include "storage/resident/entries.h"
 #include "storage/resident/patches.h"
 #include "storage/resident/resident_cursor.h"
@@ -20,6 +21,7 @@
 namespace orrery::storage {
 
 using resident::Change;
+using resident::DelayedChanges;
 using resident::Gap;
 using resident::HashEntry;
 using resident::IsResident;
@@ -32,7 +34,9 @@ ResidentStore::ResidentStore(std::unique_ptr<RowStore> disk, JournalId id, const
       limits_(limits),
       entries_(std::make_unique<resident::Entries>()),
       progress_(std::make_unique<ScanProgress>(std::move(on_scan_progress))),
-      writes_(std::make_unique<resident::SlotWrites>()) {
+      writes_(std::make_unique<resident::SlotWrites>()),
+      delayed_(std::make_unique<DelayedChanges>(entries_.get(),
+                                                std::bind_front(&ResidentStore::ApplyDelayed, this))) {
   NewJournal();
 }
 
@@ -40,11 +44,16 @@ ResidentStore::~ResidentStore() = default;
 
 // ---- reads ----
 
+void ResidentStore::CatchUpOn(Table table) const {
+  if (table == DelayedChanges::kTable && !ORRERY_MUTATION("delayed-changes-overtaken")) delayed_->Apply();
+}
+
 Result<std::optional<std::string_view>> ResidentStore::View(Table table, std::string_view key) const {
   if (!IsResident(table)) {
     if (table == Table::kSlots) WriteStates(key);
     return disk_->View(table, key);
   }
+  CatchUpOn(table);
   progress_->CountRow();
   const uint64_t hash = HashEntry(table, key);
   Entry* const entry = entries_->Find(table, key, hash);
@@ -117,6 +126,7 @@ std::unique_ptr<Cursor> ResidentStore::Scan(Table table, std::string_view prefix
   if (table == Table::kSlots) WriteStates(prefix);
   if (!IsResident(table)) return disk_->Scan(table, prefix, from);
   if (!failure_.ok()) return std::make_unique<FailedCursor>(failure_);
+  CatchUpOn(table);
   if (prefix.size() >= kSlotPrefixBytes) {
     const resident::ResidentCursor::Source source{entries_.get(), disk_.get(), &limits_, progress_.get()};
     return std::make_unique<resident::ResidentCursor>(source, table, prefix, std::max(prefix, from));
@@ -143,7 +153,7 @@ resident::Entry* ResidentStore::FindOrAdd(Table table, std::string_view key, siz
   progress_->CountRow();
   Entry* const viewed = entries_->viewed();
   if (viewed != nullptr && viewed->table() == table && viewed->key() == key) return viewed;
-  return entries_->FindOrAdd(table, key, value_bytes);
+  return entries_->FindOrAdd(table, key, HashEntry(table, key), value_bytes);
 }
 
 bool ResidentStore::GoesToJournal(size_t value_bytes) const {
@@ -152,8 +162,20 @@ bool ResidentStore::GoesToJournal(size_t value_bytes) const {
 
 void ResidentStore::Put(Table table, std::string_view key, std::string_view value) {
   if (!IsResident(table) || !failure_.ok()) return disk_->Put(table, key, value);
-  Entry* const entry = FindOrAdd(table, key, value.size());
+  if (table == DelayedChanges::kTable) return delayed_->Add({Change::Kind::kPut, table, key, value});
+  PutEntry(FindOrAdd(table, key, value.size()), value);
+}
+
+void ResidentStore::ApplyDelayed(const Change& change, uint64_t hash) {
+  progress_->CountRow();
+  Entry* const entry = entries_->FindOrAdd(change.table, change.key, hash, change.value.size());
+  change.kind == Change::Kind::kPut ? PutEntry(entry, change.value) : DeleteEntry(entry);
+}
+
+void ResidentStore::PutEntry(Entry* entry, std::string_view value) {
   if (TryEdit(entry, value)) return;
+  const Table table = entry->table();
+  const std::string_view key = entry->key();
   if (!GoesToJournal(value.size())) {
     disk_->Put(table, key, value);
     return NoteStored(entry, value);
@@ -173,6 +195,7 @@ void ResidentStore::Put(Table table, std::string_view key, std::string_view valu
 void ResidentStore::PutOwned(Table table, std::string_view key, std::string value) {
   if (IsResident(table) && failure_.ok()) {
     if (GoesToJournal(value.size())) return Put(table, key, value);
+    CatchUpOn(table);
     Entry* const entry = FindOrAdd(table, key, value.size());
     if (TryEdit(entry, value)) return;
     NoteStored(entry, value);
@@ -205,6 +228,7 @@ void ResidentStore::SetEditedValue(Entry* entry, std::string_view value) {
 void ResidentStore::PutUncached(Table table, std::string_view key, std::string value) {
   if (!IsResident(table) || !failure_.ok() || GoesToJournal(value.size()))
     return PutOwned(table, key, std::move(value));
+  CatchUpOn(table);
   Entry* const entry = FindOrAdd(table, key, 0);
   BypassJournal(entry);
   entries_->AddToOrder(entry);
@@ -225,12 +249,16 @@ void ResidentStore::PrefetchSlotState(SlotId slot) const {
 
 void ResidentStore::Delete(Table table, std::string_view key) {
   if (!IsResident(table) || !failure_.ok()) return disk_->Delete(table, key);
-  Entry* const entry = FindOrAdd(table, key, 0);
+  if (table == DelayedChanges::kTable) return delayed_->Add({Change::Kind::kDelete, table, key});
+  DeleteEntry(FindOrAdd(table, key, 0));
+}
+
+void ResidentStore::DeleteEntry(Entry* entry) {
   if (!GoesToJournal(entry->value_size())) {
-    disk_->DeleteOfSize(table, key, entry->value_size());
+    disk_->DeleteOfSize(entry->table(), entry->key(), entry->value_size());
     return NoteStored(entry, std::nullopt);
   }
-  journal_->Add({Change::Kind::kDelete, table, key});
+  journal_->Add({Change::Kind::kDelete, entry->table(), entry->key()});
   MakeDirty(entry, entry->state() != Entry::State::kAbsent);
   SetAbsent(entry);
 }
@@ -242,6 +270,7 @@ void ResidentStore::DeleteOfSize(Table table, std::string_view key, size_t value
 void ResidentStore::DeletePrefix(Table table, std::string_view prefix, std::string_view end) {
   if (!IsResident(table) || !failure_.ok()) return disk_->DeletePrefix(table, prefix, end);
   ORRERY_CHECK(prefix.size() >= kSlotPrefixBytes);
+  CatchUpOn(table);
   // The disk would have to search for the keys. A whole slot goes there, because it may have stray rows.
   const bool is_whole_slot = prefix.size() == kSlotPrefixBytes && end.empty();
   if (const auto keys =

@@ -14,12 +14,9 @@ namespace orrery::types {
 inline void MoveExpiryEntry(SlotId slot, std::string_view row_key, std::optional<uint64_t> from_ms,
                             std::optional<uint64_t> to_ms, storage::RowStore* store) {
   if (from_ms == to_ms) return;
-  const std::string added = to_ms ? storage::ExpiryKey(slot, *to_ms, row_key) : std::string();
-  const std::string removed = from_ms ? storage::ExpiryKey(slot, *from_ms, row_key) : std::string();
-  if (from_ms && to_ms) store->PrefetchKey(store->HintFor(storage::Table::kExpiry, added));
   if (from_ms && !ORRERY_MUTATION("expiry-entries-outlive-their-rows"))
-    store->Delete(storage::Table::kExpiry, removed);
-  if (to_ms) store->Put(storage::Table::kExpiry, added, "");
+    store->Delete(storage::Table::kExpiry, storage::ExpiryKey(slot, *from_ms, row_key));
+  if (to_ms) store->Put(storage::Table::kExpiry, storage::ExpiryKey(slot, *to_ms, row_key), "");
 }
 
 }  // namespace orrery::types

@@ -46,7 +46,11 @@ bool IndexNode::FindEntries() {
   while (at < end && found < kEntriesMax) {
     begins_[found++] = static_cast<uint32_t>(at);
     if (const auto length = static_cast<uint8_t>(bytes[at]); length < 0x80) {
-      at += 1 + length + count_bytes;
+      // Neighbors often have the same length. In this loop, no step waits for the byte of the one before.
+      const size_t step = 1 + length + count_bytes;
+      for (at += step; at < end && found < kEntriesMax && static_cast<uint8_t>(bytes[at]) == length;
+           at += step)
+        begins_[found++] = static_cast<uint32_t>(at);
       continue;
     }
     const std::string_view key = LongKeyAt(at);

@@ -199,7 +199,11 @@ void ListKey::Trim(const RankRange& kept) {
 
 void ListKey::EraseAll(const std::vector<std::string>& positions) {
   if (positions.size() > kOneByOneMax && positions.size() == Count()) return Remove();
-  for (const std::string& position : positions) Erase(position);
+  constexpr size_t kAhead = 4;
+  for (size_t i = 0; i < positions.size(); ++i) {
+    if (i + kAhead < positions.size()) transaction().Prefetch(ElementKey(positions[i + kAhead]));
+    Erase(positions[i]);
+  }
 }
 
 }  // namespace orrery::types
