@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "orrery/base/node_id.h"
+#include "orrery/base/prefetch.h"
 #include "orrery/base/slot.h"
 
 namespace orrery::ring {
@@ -73,6 +74,7 @@ class Ring {
     return {lists_.data() + static_cast<size_t>(list_of_slot_[slot]) * homes_per_slot_,
             static_cast<size_t>(homes_per_slot_)};
   }
+  void PrefetchHomes(SlotId slot) const { PrefetchBytes(&list_of_slot_[slot], 1); }
   /// The slot's preferred coordinator, or zero if there are no members.
   NodeId Coordinator(SlotId slot) const { return homes_per_slot_ == 0 ? NodeId{} : Homes(slot).front(); }
   bool IsHome(SlotId slot, NodeId node) const;

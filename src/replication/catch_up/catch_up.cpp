@@ -76,7 +76,8 @@ void CatchUp::TakeEvent(NodeId from, const EventMessage& message) {
 
 // Our own events cannot come again.
 bool CatchUp::TakeRoomFor(NodeId from, const causality::EventPtr& event) {
-  if (from == context_.self.node || context_.slots->At(event->slot).HasStoredAhead(event)) return true;
+  if (from == context_.self.node || !context_.room.IsLarge(event->bytes.size())) return true;
+  if (context_.slots->At(event->slot).HasStoredAhead(event)) return true;
   return context_.room.TryTakeForEvent(event->slot, event->bytes.size()) ||
          ORRERY_MUTATION("events-need-no-room");
 }
@@ -140,7 +141,12 @@ void CatchUp::OnGap(NodeId from, const EventMessage& message) {
 }
 
 void CatchUp::FlushAcks() {
-  for (const Ack& ack : acks_) {
+  constexpr size_t kAhead = 6;
+  for (size_t i = 0; i < acks_.size(); ++i) {
+    if (i + 2 * kAhead < acks_.size()) context_.slots->PrefetchFind(acks_[i + 2 * kAhead].slot);
+    if (i + kAhead < acks_.size())
+      PrefetchBytes(&context_.slots->At(acks_[i + kAhead].slot).clock(), sizeof(causality::SlotClock));
+    const Ack& ack = acks_[i];
     acked_[ack.slot] = false;
     const uint64_t counter = context_.slots->At(ack.slot).clock().Get(ack.actor);
     if (counter == 0) continue;

@@ -232,7 +232,7 @@ class Coordinator final {
   CommitTracker commits_{&context_, &completions_};
   Replicator replicator_{&context_, &hints_};
   RequestRunner runner_{&context_, &catch_up_, &slots_, &turn_, &commits_, &replicator_, &completions_};
-  SlotPrefetcher prefetcher_{&context_, &slots_};
+  SlotPrefetcher prefetcher_{&context_, &slots_, &commits_.deferred_acks()};
   RowLoader loader_{&context_, [this](SlotId id) { to_visit_.Insert(id); }};
   Guesser guesser_{&context_, &loader_};
   TurnShare share_{&context_.options};

@@ -21,6 +21,7 @@ using causality::EventPtr;
 void Replicator::Send(const CoordinatedSlot& slot, const EventPtr& event) {
   const causality::Actor& actor = event->dot.actor;
   const uint64_t committed = context_.slots->At(slot.id).committed().Get(actor);
+  const Message for_homes(std::in_place_type<EventMessage>, committed, event);
   for (const Participant& target : slot.participants.others) {
     context_.work.Add(event->bytes.size());
     if (target.is_fallback()) {
@@ -28,7 +29,7 @@ void Replicator::Send(const CoordinatedSlot& slot, const EventPtr& event) {
       context_.outbox->Send(target.node,
                             HintMessage{target.home, HintsBegin(slot, target.home, actor), event});
     } else {
-      context_.outbox->Send(target.node, EventMessage{committed, event});
+      context_.outbox->Send(target.node, for_homes);
     }
   }
   if (!slot.participants.we_replace) return;

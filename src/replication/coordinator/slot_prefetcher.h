@@ -6,6 +6,7 @@
 #include "orrery/base/prefetch.h"
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/coordinated_slot.h"
+#include "replication/coordinator/deferred_acks.h"
 #include "replication/coordinator/turn_probes.h"
 #include "replication/slots/slot_set.h"
 
@@ -23,14 +24,15 @@ class SlotPrefetcher {
   };
   static constexpr size_t kGroupSize = 16;
 
-  SlotPrefetcher(const ShardContext* context, const CoordinatedSlots* slots)
-      : context_(*context), slots_(*slots) {}
+  SlotPrefetcher(const ShardContext* context, const CoordinatedSlots* slots, const DeferredAcks* acks)
+      : context_(*context), slots_(*slots), acks_(*acks) {}
 
   /// Stage 1: the pointers to the slot's state.
   void Pointers(SlotId id) const {
     PrefetchBytes(&slots_[id], sizeof(slots_[id]));
     context_.slots->PrefetchFind(id);
     context_.placements.PrefetchOwners(id);
+    if (acks_.Has(id)) acks_.Prefetch(id);
   }
   /// Stage 2, for several needs at once: their rows, and the pages that have their states.
   void Group(std::span<const Need> needs) const;
@@ -55,6 +57,7 @@ class SlotPrefetcher {
 
   const ShardContext& context_;
   const CoordinatedSlots& slots_;
+  const DeferredAcks& acks_;
 };
 
 }  // namespace orrery::replication

@@ -125,7 +125,8 @@ std::span<const NodeId> OwnershipTable::Owners(SlotId slot) const {
 }
 
 void OwnershipTable::PrefetchOwners(SlotId slot) const {
-  if (HasRecords(slot)) PrefetchBytes(&slots_[slot], sizeof(Slot));
+  if (HasRecords(slot)) return PrefetchBytes(&slots_[slot], sizeof(Slot));
+  if (founders_ != nullptr) founders_->PrefetchHomes(slot);
 }
 
 bool OwnershipTable::IsOwner(SlotId slot, NodeId node) const {
