@@ -70,6 +70,7 @@ class FakeCluster final : public replication::RequestRouter, public ClusterAcces
   void ClearLog() { log_.clear(); }
   /// The peak number of requests in flight.
   size_t in_flight_max() const { return in_flight_max_; }
+  void ForgetInFlightMax() { in_flight_max_ = 0; }
   size_t surveys() const { return surveys_; }
   const replication::Request& last_request() const { return last_request_; }
   types::TestSlot& slot(SlotId slot);

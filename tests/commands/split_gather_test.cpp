@@ -55,6 +55,27 @@ TEST(SplitTest, ACommandWithLongValuesSendsAFewAtATime) {
       Dispatcher::RunsAlone(*CommandTable::Get().Find("MSET"), Call("MSET", pairs), AtomicCommands::kNone));
 }
 
+TEST(SplitTest, AnMgetSendsFewKeysAtFirstIfEarlierOnesHadLongValues) {
+  FakeCluster cluster;
+  std::vector<std::string> short_ones, long_ones;
+  for (int i = 0; i < 300; ++i) {
+    short_ones.push_back("short" + std::to_string(i));
+    long_ones.push_back("long" + std::to_string(i));
+    cluster.Run(Call("SET", {long_ones.back(), std::string(70'000, 'v')}));
+  }
+  const auto first_round = [&](const std::vector<std::string>& keys) {
+    cluster.ForgetInFlightMax();
+    EXPECT_TRUE(cluster.Run(Call("MGET", keys)).starts_with("*" + std::to_string(keys.size())));
+    return cluster.in_flight_max();
+  };
+  EXPECT_LE(first_round(long_ones), 66u);
+  for (int i = 0; i < 20; ++i) first_round(short_ones);
+  EXPECT_GE(first_round(short_ones), 290u);
+  first_round(long_ones);
+  for (int i = 0; i < 20; ++i) first_round({short_ones.begin(), short_ones.begin() + 10});
+  EXPECT_LE(first_round(long_ones), 66u);
+}
+
 // Each of the three phases takes several turns. The caller's arguments are gone by then.
 TEST(SplitTest, GroupsAndJoinsInSlices) {
   FakeCluster cluster;

@@ -37,6 +37,10 @@ struct DispatchEnvironment {
   replication::Attempt* own_attempt = nullptr;
   std::weak_ptr<void> fan_sharers = {};  ///< see FanShare
   GatheredReplies gathered_replies = {};
+  /// What an MGET over several slots expects of each value, until it has replies. With the largest estimate,
+  /// about 64 keys still take one round.
+  static constexpr size_t kExpectedValueBytesMax = size_t{64} << 10;
+  size_t expected_value_bytes = kExpectedValueBytesMax;
 
   bool HasTransactions() const { return transactions != nullptr && transactions->available(); }
   /// A pseudorandom number (splitmix64). The same seed gives the same sequence.

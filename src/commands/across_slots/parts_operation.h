@@ -15,7 +15,7 @@ class PartsOperation : public Operation {
  public:
   using Operation::Operation;
 
-  /// Whether a call with these arguments may send some requests later.
+  /// Whether a call with these arguments may send some requests later even in a pipeline.
   static bool MayTakeRounds(Args args) {
     return args.size() > kKeysAtOnce || TotalBytes(args) > kBytesAtOnce;
   }
@@ -38,6 +38,12 @@ class PartsOperation : public Operation {
   bool has_room_for_a_part() const {
     const size_t reply_bytes = keys_answered_ == 0 ? 0 : reply_bytes_ / keys_answered_ * keys_in_flight_;
     return keys_in_flight_ < kKeysAtOnce && bytes_in_flight_ + reply_bytes <= kBytesAtOnce;
+  }
+  /// Lets the first parts leave as if a few replies of this size had come.
+  void ExpectReplies(size_t bytes_per_key) {
+    constexpr size_t kKeys = 8;
+    keys_answered_ += kKeys;
+    reply_bytes_ += kKeys * bytes_per_key;
   }
   /// Like Submit. The handler gets the reply.
   template <typename Handler>

@@ -40,7 +40,16 @@ void SplitOperation::BeginParts() {
   const bool may_repeat = spec.routing == RoutingPolicy::kEach && !session().is_pipelined;
   replies_.resize(parts().size());
   window_ = PartWindow(parts().size(), environment().reply_bytes_max, may_repeat ? kAllowed : kNever);
+  if (guesses_values()) ExpectReplies(environment().expected_value_bytes);
   SubmitParts(environment().is_in_transaction && IsOneRoundInTransaction(spec, call().args));
+  has_held_parts_back_ = window_.has_unsent();
+}
+
+// Large values raise the estimate at once. Small ones lower it slowly, and only if it has held them back.
+void SplitOperation::NoteValueBytes(size_t mean) {
+  size_t& expected = environment().expected_value_bytes;
+  if (has_held_parts_back_) expected -= expected / 8;
+  expected = std::clamp(mean, expected, DispatchEnvironment::kExpectedValueBytesMax);
 }
 
 void SplitOperation::SubmitParts(bool all) {
@@ -107,6 +116,7 @@ void SplitOperation::Join() {
   if (const std::string* error = FirstError(replies_)) return End(*error);
   if (call().spec->routing == RoutingPolicy::kSum) return End(JoinSum());
   if (call().spec->routing != RoutingPolicy::kEach) return End(replies_.front());
+  if (guesses_values()) NoteValueBytes(gathering_.bytes() / elements_.size());
   joiner_.emplace(gathering_.bytes()).BeginArray(elements_.size());
   JoinElements();
 }

@@ -26,6 +26,9 @@ class SplitOperation final : public PartsOperation {
   void BeginParts() override;
   bool NeedsArgumentsLater() const override { return window_.has_unsent() || window_.has_shares(); }
   bool writes() const { return (call().spec->flags & kWrite) != 0; }
+  /// Whether its parts may leave in rounds because of their replies alone.
+  bool guesses_values() { return window_.has_shares() && !environment().is_in_transaction; }
+  void NoteValueBytes(size_t mean);
   void SubmitParts(bool all);
   void OnReply(PartWindow::Part part, std::string reply);
   void GiveWay();
@@ -37,6 +40,7 @@ class SplitOperation final : public PartsOperation {
   void End(std::string reply);
 
   PartWindow window_;
+  bool has_held_parts_back_ = false;
   std::vector<std::string> replies_;        ///< by part
   std::vector<std::string_view> elements_;  ///< by key, for kEach; they point into the replies
   std::optional<ReplyJoiner> joiner_;

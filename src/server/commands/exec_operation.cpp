@@ -14,7 +14,7 @@ namespace orrery::server {
 namespace {
 
 constexpr size_t kCommandsPerTurn = 4096;
-constexpr size_t kReplyBytesPerTurn = size_t{4} << 20;
+constexpr size_t kReplyBytesPerTurn = size_t{1} << 20;
 constexpr size_t kOkBytes = std::string_view("+OK\r\n").size();
 constexpr size_t kQueuedBytes = std::string_view("+QUEUED\r\n").size();
 
