@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <thread>
+
 #include "cluster/processes.h"
 
 namespace orrery::cluster {
@@ -61,6 +63,25 @@ TEST_F(ExecTest, ALongQueueKeepsItsOrderAndItsWatches) {
     for (int i = 0; i < 2 * kRounds + 3; ++i) ASSERT_EQ(client_.Receive(), i == 0 ? "OK" : "QUEUED");
     EXPECT_TRUE(client_.Run({"EXEC"}) == (is_changed ? "(nil)" : expected + "OK|0"));
   }
+}
+
+TEST_F(ExecTest, ALongQueueKeepsAScriptThatIsFlushedMeanwhile) {
+  constexpr int kCalls = 40'000;
+  const std::string sha = client_.Run({"SCRIPT", "LOAD", "return 7"});
+  const std::jthread flusher([&](const std::stop_token& stop) {
+    while (!stop.stop_requested()) {
+      nodes_.Run(0, {"SCRIPT", "FLUSH"});
+      nodes_.Run(0, {"SCRIPT", "LOAD", "return 7"});
+    }
+  });
+  std::string replies;
+  ASSERT_TRUE(Eventually([&] {
+    client_.Send({"MULTI"});
+    for (int i = 0; i < kCalls; ++i) client_.Send({"EVALSHA", sha, "1", "key"});
+    for (int i = 0; i <= kCalls; ++i) client_.Receive();
+    return (replies = client_.Run({"EXEC"})).find("7|") != std::string::npos;
+  }));
+  EXPECT_EQ(replies.find("NOSCRIPT", replies.find("7|")), std::string::npos);
 }
 
 TEST_F(ExecTest, DbsizeCountsChangedSlotsOnce) {

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <set>
 #include <thread>
 
@@ -196,6 +197,31 @@ TEST_F(MessagesTest, AllKeysOfAVeryWideReadAreTracked) {
     writer_.Run({"INCR", read.back()});
   };
   EXPECT_EQ(InvalidationAfter(change), read.back());
+}
+
+// Until all its keys are entered, such a read learns of the keys that other clients of its loop track.
+TEST_F(MessagesTest, AVeryWideReadHearsOfNoKeyThatItsUserMayNotRead) {
+  Track();
+  ASSERT_EQ(reader_.Run({"ACL", "SETUSER", "guest", "on", "nopass", "~{one}open*", "+@all"}), "OK");
+  ASSERT_EQ(reader_.Run({"AUTH", "guest", "any"}), "OK");
+  std::vector<std::string> read = {"MGET"};
+  for (int i = 0; i < 40'000; ++i) read.push_back("{one}open" + std::string(30, 'k') + std::to_string(i));
+  const std::jthread changer([&](const std::stop_token& stop) {
+    std::array others = {nodes_.ClientOf(0), nodes_.ClientOf(0)};  // one on each loop
+    for (Client& other : others) other.Run({"CLIENT", "TRACKING", "ON"});
+    while (!stop.stop_requested()) {
+      for (Client& other : others) other.Run({"GET", "{one}secret"});
+      writer_.Run({"INCR", "{one}secret"});
+    }
+  });
+  for (int i = 0; i < 16; ++i) ASSERT_TRUE(reader_.Run(read).starts_with("(nil)|"));
+  nodes_.Run(1, {"INCR", read.back()});
+  // The whole cache is dropped for a moment after links come or go, and then the key must be read again.
+  for (std::string key = NextInvalidation(); key != read.back(); key = NextInvalidation()) {
+    ASSERT_EQ(key, "(nil)");
+    reader_.Run({"GET", read.back()});
+    nodes_.Run(1, {"INCR", read.back()});
+  }
 }
 
 TEST_F(MessagesTest, OnlyATransactionThatCommitsMakesEvents) {
