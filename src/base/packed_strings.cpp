@@ -52,11 +52,7 @@ void PackedStrings::Assign(std::span<const std::string_view> strings, const Shar
   }
   Clear();
   Reserve(strings.size(), TotalBytes(strings));
-  size_t end = 0;
-  for (const std::string_view text : strings) {
-    end += text.copy(chars() + end, text.size());
-    words_[capacity_ - ++size_] = end;
-  }
+  for (const std::string_view text : strings) AppendReserved(text);
 }
 
 void PackedStrings::GrowAndAppend(std::string_view text) {

@@ -24,6 +24,8 @@ orrery_module(storage
     staged_changes.cpp
     stored_row.cpp
     transaction.cpp
+    transaction_changes.cpp
+    transaction_event.cpp
     transaction_walks.cpp
   DEPS orrery_causality orrery_base Threads::Threads)
 # PRIVATE, so that modules that link storage do not see RocksDB's headers.

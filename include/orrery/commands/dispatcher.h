@@ -19,6 +19,9 @@
 
 namespace orrery::commands {
 
+/// The entry node joins or parses this much of a long reply in one turn.
+inline constexpr size_t kReplyBytesPerTurn = size_t{1} << 20;
+
 /// The services and state that a Dispatcher shares with its operations.
 struct DispatchEnvironment {
   replication::RequestRouter& router;

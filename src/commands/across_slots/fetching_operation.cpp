@@ -46,8 +46,7 @@ void FetchingOperation::OnReply(PartWindow::Part part, std::string reply) {
 }
 
 void FetchingOperation::ParseOn(const std::shared_ptr<Parsing>& parsing) {
-  constexpr size_t kBytesPerTurn = size_t{1} << 20;
-  if (!parsing->parser.ParseOn(kBytesPerTurn)) return InNextTurn([this, parsing] { ParseOn(parsing); });
+  if (!parsing->parser.ParseOn(kReplyBytesPerTurn)) return InNextTurn([this, parsing] { ParseOn(parsing); });
   --parsing_;
   if (auto rows = parsing->parser.TakeResult()) {
     fetches_.take(parsing->index, *std::move(rows));

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "orrery/commands/dispatcher.h"
 #include "orrery/resp/reply_writer.h"
 
 namespace orrery::commands {
@@ -24,9 +25,8 @@ class ReplyJoiner {
   /// elements.
   template <typename Element>
   bool JoinOn(const std::vector<Element>& elements) {
-    constexpr size_t kBytesPerTurn = size_t{1} << 20;
     constexpr size_t kBytesPerElement = 128;  // what it costs to reach one
-    for (size_t room = kBytesPerTurn; next_ < elements.size(); ++next_, offset_ = 0) {
+    for (size_t room = kReplyBytesPerTurn; next_ < elements.size(); ++next_, offset_ = 0) {
       const std::string_view piece = std::string_view(elements[next_]).substr(offset_, room);
       joined_.append(piece);
       offset_ += piece.size();

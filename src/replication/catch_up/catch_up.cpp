@@ -144,8 +144,7 @@ void CatchUp::FlushAcks() {
   constexpr size_t kAhead = 6;
   for (size_t i = 0; i < acks_.size(); ++i) {
     if (i + 2 * kAhead < acks_.size()) context_.slots->PrefetchFind(acks_[i + 2 * kAhead].slot);
-    if (i + kAhead < acks_.size())
-      PrefetchBytes(&context_.slots->At(acks_[i + kAhead].slot).clock(), sizeof(causality::SlotClock));
+    if (i + kAhead < acks_.size()) context_.slots->At(acks_[i + kAhead].slot).PrefetchClock();
     const Ack& ack = acks_[i];
     acked_[ack.slot] = false;
     const uint64_t counter = context_.slots->At(ack.slot).clock().Get(ack.actor);

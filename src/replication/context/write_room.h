@@ -31,10 +31,8 @@ class WriteRoom {
   void TakeForEvent(SlotId slot, uint64_t bytes) {
     if (IsLarge(bytes)) SetTaken({slot, Kind::kEvent}, RoomFor(bytes));
   }
-  /// The same, but returns false and takes nothing if the node lacks the room.
-  bool TryTakeForEvent(SlotId slot, uint64_t bytes) {
-    return !IsLarge(bytes) || TryTake({slot, Kind::kEvent}, bytes);
-  }
+  /// The same, but returns false and takes nothing if the node lacks the room. REQUIRES: IsLarge(bytes).
+  bool TryTakeForEvent(SlotId slot, uint64_t bytes) { return TryTake({slot, Kind::kEvent}, bytes); }
   /// The same, with the limit of ForCommand.
   bool TryTakeForCommand(SlotId slot, uint64_t bytes);
   /// bytes: all that the merge has brought so far. The slot may write an event meanwhile.

@@ -38,9 +38,7 @@ void Coordinator::OnTurnProbeReply(NodeId from, const TurnProbeReplyMessage& rep
 
 bool Coordinator::PrefetchDeferred(SlotId id) const {
   if (busy_.Contains(id)) return false;
-  PrefetchBytes(&slots_[id], sizeof(slots_[id]));
-  commits_.deferred_acks().Prefetch(id);
-  context_.placements.PrefetchOwners(id);
+  prefetcher_.ForDeferring(id);
   return true;
 }
 

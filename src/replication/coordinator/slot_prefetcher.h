@@ -29,10 +29,14 @@ class SlotPrefetcher {
 
   /// Stage 1: the pointers to the slot's state.
   void Pointers(SlotId id) const {
-    PrefetchBytes(&slots_[id], sizeof(slots_[id]));
+    PointerAndOwners(id);
     context_.slots->PrefetchFind(id);
-    context_.placements.PrefetchOwners(id);
     if (acks_.Has(id)) acks_.Prefetch(id);
+  }
+  /// All that it takes to add an acknowledgement to the DeferredAcks.
+  void ForDeferring(SlotId id) const {
+    PointerAndOwners(id);
+    acks_.Prefetch(id);
   }
   /// Stage 2, for several needs at once: their rows, and the pages that have their states.
   void Group(std::span<const Need> needs) const;
@@ -51,6 +55,10 @@ class SlotPrefetcher {
   void AheadOfRelease(const std::vector<SlotId>& due, size_t at) const;
 
  private:
+  void PointerAndOwners(SlotId id) const {
+    PrefetchBytes(&slots_[id], sizeof(slots_[id]));
+    context_.placements.PrefetchOwners(id);
+  }
   void GroupAt(const std::vector<PendingPtr>& arrived, size_t first) const;
   void QueuedKey(SlotId id) const;
   void QueuedRow(SlotId id) const;

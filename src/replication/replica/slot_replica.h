@@ -187,8 +187,9 @@ class SlotReplica {
   const causality::VoidedSet& voided() const { return voided_; }
   /// What is known to be on disk. Hints for events that this covers may be deleted.
   const causality::SlotClock& synced() const { return synced_; }
+  void PrefetchClock() const { PrefetchBytes(&clock_, sizeof(clock_)); }
   void PrefetchClocks() const {
-    PrefetchBytes(&clock_, sizeof(clock_));
+    PrefetchClock();
     PrefetchBytes(&synced_, sizeof(synced_));
   }
   /// Ignores a sync that began before a Reset, because it says nothing about later changes.

@@ -4,6 +4,7 @@
 
 #include "orrery/base/text.h"
 #include "orrery/commands/databases.h"
+#include "orrery/commands/dispatcher.h"
 #include "server/clients/command_record.h"
 #include "server/clients/monitor_feed.h"
 #include "server/clients/refusal_record.h"
@@ -14,7 +15,6 @@ namespace orrery::server {
 namespace {
 
 constexpr size_t kCommandsPerTurn = 4096;
-constexpr size_t kReplyBytesPerTurn = size_t{1} << 20;
 constexpr size_t kOkBytes = std::string_view("+OK\r\n").size();
 constexpr size_t kQueuedBytes = std::string_view("+QUEUED\r\n").size();
 
@@ -136,12 +136,12 @@ void ExecOperation::OnBatchReply(std::string reply) {
 
 void ExecOperation::Continue() {
   const size_t last_of_turn = next_ + kCommandsPerTurn;
-  const size_t last_byte_of_turn = reply_.size() + kReplyBytesPerTurn;
+  const size_t last_byte_of_turn = reply_.size() + commands::kReplyBytesPerTurn;
   while (next_ < queue_.size() || !uncopied_.empty()) {
     if (next_ == last_of_turn || reply_.size() >= last_byte_of_turn)
       return worker_.loop().Post([self = shared_from_this()] { self->Continue(); });
     if (!uncopied_.empty()) {
-      reply_ += TakeFront(&uncopied_, kReplyBytesPerTurn);
+      reply_ += TakeFront(&uncopied_, commands::kReplyBytesPerTurn);
     } else if (const auto error = errors_.find(next_); error != errors_.end()) {
       AddReply(error->second, 0);
     } else if (!time_reply_.empty() && queue_.entry(next_).Is(commands::Role::kTime)) {

@@ -11,23 +11,18 @@ void DelayedChanges::Add(const Change& change) {
   entries_.table().PrefetchBucket(hash);
   entries_.PrefetchDirtyList(LeadingSlot(change.key));
   entries_.PrefetchFindOrder(LeadingSlot(change.key));
+  changes_[size()] = {change.kind, hash};
   keys_and_values_.Append(change.key);
   keys_and_values_.Append(change.value);
-  changes_[size_] = {change.kind, hash};
-  if (++size_ == kChangesMax) Apply();
+  if (size() == kChangesMax) Apply();
 }
 
 void DelayedChanges::Apply() {
-  for (size_t i = 0; i < size_; ++i) entries_.table().PrefetchEntry(changes_[i].hash);
-  for (size_t i = 0; i < size_; ++i) entries_.PrefetchForChanging(kTable, KeyOf(i), changes_[i].hash);
-  for (size_t i = 0; i < size_; ++i)
+  for (size_t i = 0; i < size(); ++i) entries_.table().PrefetchEntry(changes_[i].hash);
+  for (size_t i = 0; i < size(); ++i) entries_.PrefetchForChanging(kTable, KeyOf(i), changes_[i].hash);
+  for (size_t i = 0; i < size(); ++i)
     apply_({changes_[i].kind, kTable, KeyOf(i), ValueOf(i)}, changes_[i].hash);
   Drop();
-}
-
-void DelayedChanges::Drop() {
-  size_ = 0;
-  keys_and_values_.Clear();
 }
 
 }  // namespace orrery::storage::resident

@@ -24,11 +24,11 @@ class DelayedChanges {
 
   DelayedChanges(const Entries* entries, ApplyOne apply) : entries_(*entries), apply_(std::move(apply)) {}
 
-  bool empty() const { return size_ == 0; }
+  bool empty() const { return size() == 0; }
   /// Copies the change, and applies the group if it is full.
   void Add(const Change& change);
   void Apply();
-  void Drop();
+  void Drop() { keys_and_values_.Clear(); }
 
  private:
   static constexpr size_t kChangesMax = 32;
@@ -39,6 +39,7 @@ class DelayedChanges {
     uint64_t hash = 0;
   };
 
+  size_t size() const { return keys_and_values_.size() / 2; }
   std::string_view KeyOf(size_t i) const { return keys_and_values_[2 * i]; }
   std::string_view ValueOf(size_t i) const { return keys_and_values_[2 * i + 1]; }
 
@@ -46,7 +47,6 @@ class DelayedChanges {
   const ApplyOne apply_;
   std::array<Delayed, kChangesMax> changes_;
   PackedStrings keys_and_values_;
-  size_t size_ = 0;
 };
 
 }  // namespace orrery::storage::resident

@@ -136,6 +136,9 @@ class Entries {
     Entry* const known = Find(table, key, hash);
     return known != nullptr ? known : Add(table, key, hash, value_bytes);
   }
+  Entry* FindOrAdd(Table table, std::string_view key, size_t value_bytes) {
+    return FindOrAdd(table, key, HashEntry(table, key), value_bytes);
+  }
   /// Puts the entry into its order, if it is not there. Returns what was known of its gap.
   Gap AddToOrder(Entry* entry);
   /// The same, if the caller has found the entry that comes next. REQUIRES: !entry->is_ordered.

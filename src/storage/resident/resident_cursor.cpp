@@ -159,8 +159,7 @@ bool ResidentCursor::Step() {
 // The position of the key's entry, which is made if necessary. `next`: the first entry that is not less.
 Order::Position ResidentCursor::Bound(std::string_view key, size_t value_bytes, Order::Position next) {
   if (next != order_.entries.end() && (*next)->key() == key) return next;
-  return entries_.AddToOrder(entries_.FindOrAdd(table_, key, HashEntry(table_, key), value_bytes), &order_,
-                             next);
+  return entries_.AddToOrder(entries_.FindOrAdd(table_, key, value_bytes), &order_, next);
 }
 
 // Notes that the disk has no keys from *last up to `key`, and moves *last to the last entry before that key.

@@ -153,7 +153,7 @@ resident::Entry* ResidentStore::FindOrAdd(Table table, std::string_view key, siz
   progress_->CountRow();
   Entry* const viewed = entries_->viewed();
   if (viewed != nullptr && viewed->table() == table && viewed->key() == key) return viewed;
-  return entries_->FindOrAdd(table, key, HashEntry(table, key), value_bytes);
+  return entries_->FindOrAdd(table, key, value_bytes);
 }
 
 bool ResidentStore::GoesToJournal(size_t value_bytes) const {

@@ -107,7 +107,7 @@ void SlotLoad::KeepNextKey() {
     const bool is_settled = IsSettled(read->table, key);
     cost_ += CostOf(key, value) / (is_settled ? kKeepingFactor : 1);
     if (is_settled) return;
-    Entry* const entry = entries_.FindOrAdd(read->table, key, HashEntry(read->table, key), value.size());
+    Entry* const entry = entries_.FindOrAdd(read->table, key, value.size());
     entries_.AddToOrder(entry);
     entries_.SetValue(entry, value);
     return;
