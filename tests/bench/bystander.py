@@ -35,8 +35,11 @@ def stand_by(port: int, requests: list[bytes], connections: int, benchmark: Pipe
                 benchmark.send(report)
                 report = Report()
             began = time.monotonic()
-            is_error = client.exchange(request).kind == "error"
+            reply = client.exchange(request)
+            is_error = reply.kind == "error"
             report = Report(max(report.longest_seconds, time.monotonic() - began), report.errors + is_error)
+            if is_error and report.errors == 1:
+                print(f"the second client got an error: {reply.value()}", file=sys.stderr)
 
 
 class Bystander:

@@ -219,8 +219,14 @@ void Coordinator::Enqueue(PendingPtr pending) {
 // Returns false if it has refused or redirected the request.
 bool Coordinator::Admit(const CoordinatedSlot& slot, PendingPtr* pending) {
   if (!slot.participants.we_are_home && TryRedirect(pending)) return false;
-  const auto refusal = FindRefusal(context_, hints_, slot, (*pending)->request);
+  const Request& request = (*pending)->request;
+  const auto refusal = FindRefusal(context_, hints_, slot, request);
   if (!refusal) return true;
+  if (ShowsViewIsOld(context_, request)) {
+    ORRERY_MARK("request given back to a node that seems out of reach");
+    completions_.Finish(std::move(*pending), context_.GiveBack(request));
+    return false;
+  }
   ++(refusal->outcome == Outcome::kNoReplicas ? context_.stats.no_replicas : context_.stats.cluster_down);
   completions_.Finish(std::move(*pending), {refusal->outcome, refusal->detail});
   return false;

@@ -42,4 +42,10 @@ std::optional<Refusal> FindRefusal(const ShardContext& context, const HintServic
   return std::nullopt;
 }
 
+// A node whose disk has failed counts as down, but still forwards reads.
+bool ShowsViewIsOld(const ShardContext& context, const Request& request) {
+  return request.sent_ms != 0 && !context.InReach(request.entry) &&
+         !context.view->HasDiskFailed(request.entry) && !ORRERY_MUTATION("requests-refused-with-an-old-view");
+}
+
 }  // namespace orrery::replication

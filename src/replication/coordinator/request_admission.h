@@ -18,4 +18,8 @@ struct Refusal {
 std::optional<Refusal> FindRefusal(const ShardContext& context, const HintService& hints,
                                    const CoordinatedSlot& slot, const Request& request);
 
+/// Whether the request comes from a peer that is back, although this loop does not know that yet. It will
+/// learn it after the first loop's commit.
+bool ShowsViewIsOld(const ShardContext& context, const Request& request);
+
 }  // namespace orrery::replication

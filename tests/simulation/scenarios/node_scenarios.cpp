@@ -77,6 +77,19 @@ TEST(NodeScenario, NodeWithAFailedDiskForwardsReadsAndStartsAgainByItself) {
   s.Settle();
 }
 
+TEST(NodeScenario, NodeWithAFailedDiskLearnsWhyItsReadIsRefused) {
+  Scenario s;
+  s.RunFor(kNoticedUs);
+  const size_t failed = s.home(0);
+  s.cluster().node(failed).disk().FailWrites(Status::IoError("simulated disk"));
+  s.Do(failed, 'a', "SET", {"lost or not"});
+  s.Isolate({failed, s.home(1)});
+  s.RunFor(kNoticedUs);
+  EXPECT_EQ(s.Do(failed, 'b', "GET"), "-CLUSTERDOWN not enough nodes to read\r\n");
+  s.cluster().node(failed).disk().FailWrites(Status::Ok());
+  s.Settle();
+}
+
 TEST(NodeScenario, ShutdownAnswersTheCommandsInFlight) {
   Scenario s(WithLoops());
   const size_t entry = s.away(0);

@@ -1,5 +1,7 @@
 // Network partitions in which both sides keep working.
 
+#include <array>
+
 #include "orrery/base/marks.h"
 #include "simulation/scenarios/scenario.h"
 
@@ -47,6 +49,25 @@ TEST(PartitionScenario, DeletedKeyStaysDeletedWhenAHomeReturns) {
   EXPECT_EQ(s.Do(s.home(1), 'a', "DEL"), ":1\r\n");
   s.Settle();
   EXPECT_EQ(s.Do(s.home(2), 'a', "GET"), "$-1\r\n");
+}
+
+// Regression: at the end of a partition, the first home got requests before its loop knew that the other
+// nodes were back. It refused them for lack of a quorum.
+TEST(PartitionScenario, HomeThatIsLateToNoticeItsPeersRefusesNothing) {
+  Options options = Scenario::Sizes();
+  options.nodes = 3;
+  Scenario s(options);
+  EXPECT_EQ(s.Do(s.home(1), 'b', "INCR"), ":1\r\n");
+  SimNode& first = s.cluster().node(s.home(0));
+  const std::array peers = {s.cluster().node(s.home(1)).id(), s.cluster().node(s.home(2)).id()};
+  while (first.view().IsAlive(peers[0]) || first.view().IsAlive(peers[1])) {
+    for (const NodeId peer : peers) first.Suspect(peer, 50'000);
+    s.RunFor(10'000);
+  }
+  const std::array calls = {s.Send(s.home(1), 'b', "INCR"), s.Send(s.home(1), 'b', "GET")};
+  EXPECT_EQ(s.Await(calls[0]), ":2\r\n");
+  EXPECT_EQ(s.Await(calls[1]), "$1\r\n2\r\n");
+  s.Settle();
 }
 
 // Sets a key that expires after a partition has been noticed.
