@@ -222,6 +222,22 @@ TEST(MsetNxTest, ASlotThatCannotBeAskedKeepsAllFromBeingWritten) {
   EXPECT_EQ(cluster.Run({"exists", keys[0]}), ":0\r\n");
 }
 
+// No single reply is too long for a turn.
+TEST(GatherTest, ParsesTheRowsOfManySlotsInSeveralTurns) {
+  const std::vector<std::string> keys = KeysOfDistinctSlots("set", 40);
+  const auto steps_with = [&](const std::string& member) {
+    FakeCluster cluster;
+    for (const std::string& key : keys) cluster.Run({"sadd", key, member});
+    std::optional<std::string> reply;
+    cluster.Start(Call("SUNION", keys), &reply);
+    int steps = 0;
+    while (cluster.Step()) ++steps;
+    EXPECT_TRUE(reply == "*1\r\n" + Bulk(member));
+    return steps;
+  };
+  EXPECT_GT(steps_with(std::string(kReplyBytesPerTurn / 4, 'm')), steps_with("m") + 5);
+}
+
 TEST(GatherTest, RenameAcrossSlotsKeepsTheExpiry) {
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     SCOPED_TRACE(seed);

@@ -6,14 +6,6 @@
 
 namespace orrery::commands {
 
-struct FetchingOperation::Parsing {
-  Parsing(size_t of_index, std::string rows_reply) : index(of_index), reply(std::move(rows_reply)) {}
-
-  size_t index;
-  std::string reply;
-  FetchReplyParser parser{reply};
-};
-
 void FetchingOperation::FetchAll(Fetches fetches) {
   fetches_ = std::move(fetches);
   window_ = PartWindow(fetches_.count, environment().request_bytes_max - fetched_bytes_,
@@ -22,7 +14,7 @@ void FetchingOperation::FetchAll(Fetches fetches) {
 }
 
 void FetchingOperation::FetchMore() {
-  while (window_.in_flight() + parsing_ < FetchesAtOnce()) {
+  while (window_.in_flight() + unparsed_.size() < FetchesAtOnce()) {
     const auto part = window_.TakeNext();
     if (!part) break;
     replication::Request request = fetches_.build(part->index);
@@ -31,7 +23,7 @@ void FetchingOperation::FetchMore() {
       OnReply(part, TakeReply(std::move(response)));
     });
   }
-  if (window_.in_flight() + parsing_ > 0) return;
+  if (window_.in_flight() + unparsed_.size() > 0) return;
   if (window_.is_over_limit())
     return Finish(replication::RequestTooLarge(environment().request_bytes_max).reply);
   if (!error_.empty()) return Finish(std::move(error_));
@@ -41,21 +33,32 @@ void FetchingOperation::FetchMore() {
 
 void FetchingOperation::OnReply(PartWindow::Part part, std::string reply) {
   if (!window_.OnReply(part, reply) || window_.is_over_limit()) return FetchMore();
-  ++parsing_;
-  ParseOn(std::make_shared<Parsing>(part.index, std::move(reply)));
+  unparsed_.emplace_back(part.index, std::move(reply));
+  if (unparsed_.size() == 1) ParseOn();
 }
 
-void FetchingOperation::ParseOn(const std::shared_ptr<Parsing>& parsing) {
-  if (!parsing->parser.ParseOn(kReplyBytesPerTurn)) return InNextTurn([this, parsing] { ParseOn(parsing); });
-  --parsing_;
-  if (auto rows = parsing->parser.TakeResult()) {
-    fetches_.take(parsing->index, *std::move(rows));
-  } else if (error_.empty() || parsing->index < failed_index_) {
-    failed_index_ = parsing->index;
-    error_ = parsing->reply.starts_with('-') ? parsing->reply : std::string(kMalformedRows);
-    window_.SkipRest();
+// The share of a turn is for all replies together, because many may arrive at once.
+void FetchingOperation::ParseOn() {
+  while (!unparsed_.empty() && parsed_bytes_ < kReplyBytesPerTurn) {
+    Unparsed& first = unparsed_.front();
+    parsed_bytes_ += first.reply.size();
+    if (!first.parser.ParseOn(kReplyBytesPerTurn)) break;
+    TakeRows(&first);
+    unparsed_.pop_front();
+  }
+  if (!unparsed_.empty()) {
+    parsed_bytes_ = 0;
+    InNextTurn([this] { ParseOn(); });
   }
   FetchMore();
+}
+
+void FetchingOperation::TakeRows(Unparsed* parsed) {
+  if (auto rows = parsed->parser.TakeResult()) return fetches_.take(parsed->index, *std::move(rows));
+  if (!error_.empty() && parsed->index > failed_index_) return;
+  failed_index_ = parsed->index;
+  error_ = parsed->reply.starts_with('-') ? parsed->reply : std::string(kMalformedRows);
+  window_.SkipRest();
 }
 
 }  // namespace orrery::commands

@@ -2,8 +2,9 @@
 
 #include <cstddef>
 #include <functional>
-#include <memory>
+#include <list>
 #include <string>
+#include <utility>
 
 #include "commands/across_slots/internal_requests.h"
 #include "commands/across_slots/operation.h"
@@ -35,15 +36,23 @@ class FetchingOperation : public Operation {
   void ForgetFetchedBytes() { fetched_bytes_ = 0; }
 
  private:
-  struct Parsing;
+  struct Unparsed {
+    Unparsed(size_t of_index, std::string rows_reply) : index(of_index), reply(std::move(rows_reply)) {}
+
+    size_t index;
+    std::string reply;
+    FetchReplyParser parser{reply};
+  };
 
   void FetchMore();
   void OnReply(PartWindow::Part part, std::string reply);
-  void ParseOn(const std::shared_ptr<Parsing>& parsing);
+  void ParseOn();
+  void TakeRows(Unparsed* parsed);
 
   Fetches fetches_;
   PartWindow window_;
-  size_t parsing_ = 0;        ///< replies that are not parsed yet
+  std::list<Unparsed> unparsed_;
+  size_t parsed_bytes_ = 0;   ///< since the last wait for a turn
   size_t fetched_bytes_ = 0;  ///< in earlier rounds
   size_t failed_index_ = 0;
   std::string error_;  ///< of the first fetch that has failed, by index
