@@ -6,11 +6,6 @@
 #include "orrery/base/prefetch.h"
 
 namespace orrery::storage::resident {
-namespace {
-
-constexpr size_t kBucketsMin = 8;
-
-}  // namespace
 
 void EntryTable::Part::Place(const Bucket& bucket) {
   size_t at = First(bucket.hash);
@@ -36,7 +31,8 @@ Entry* EntryTable::Find(Table table, std::string_view key, uint64_t hash) const 
 
 void EntryTable::Insert(Entry* entry, uint64_t hash) {
   Part& part = PartOf(hash);
-  if (4 * ++part.size > 3 * part.buckets.size()) part.Resize(std::max(kBucketsMin, 2 * part.buckets.size()));
+  if (4 * ++part.size > 3 * part.buckets.size())
+    part.Resize(std::max(FirstSize(hash), 2 * part.buckets.size()));
   part.Place({hash, entry});
   ++size_;
 }
@@ -44,17 +40,16 @@ void EntryTable::Insert(Entry* entry, uint64_t hash) {
 // Moves later buckets back, so that no search ends early at the free one.
 void EntryTable::Erase(const Entry* entry, uint64_t hash) {
   Part& part = PartOf(hash);
-  const size_t mask = part.buckets.size() - 1;
   size_t free = part.First(hash);
   while (part.buckets[free].entry != entry) free = part.After(free);
   for (size_t at = part.After(free); part.buckets[at].entry != nullptr; at = part.After(at)) {
-    if (((at - part.First(part.buckets[at].hash)) & mask) < ((at - free) & mask)) continue;
+    if (part.Distance(part.First(part.buckets[at].hash), at) < part.Distance(free, at)) continue;
     part.buckets[free] = part.buckets[at];
     free = at;
   }
   part.buckets[free] = {};
   --size_;
-  if (8 * --part.size < part.buckets.size() && part.buckets.size() > kBucketsMin)
+  if (8 * --part.size < part.buckets.size() && part.buckets.size() > FirstSize(hash))
     part.Resize(part.buckets.size() / 2);
 }
 

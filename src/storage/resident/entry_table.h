@@ -23,7 +23,8 @@ inline uint64_t HashEntry(Table table, std::string_view key) {
 ///
 /// It is a hash table of our own, because a turn prefetches an entry by its hash alone, and because a table
 /// of millions must not grow in one step. So it has many parts that grow on their own, each with linear
-/// probing (Knuth, "The Art of Computer Programming", vol. 3, section 6.4).
+/// probing (Knuth, "The Art of Computer Programming", vol. 3, section 6.4). All parts fill at the same rate.
+/// They begin with different sizes, or they would all grow within a few turns.
 class EntryTable {
  public:
   /// hash: HashEntry(table, key), here and below.
@@ -46,17 +47,20 @@ class EntryTable {
     Entry* entry = nullptr;
   };
   struct Part {
-    size_t First(uint64_t hash) const { return hash & (buckets.size() - 1); }
-    size_t After(size_t at) const { return (at + 1) & (buckets.size() - 1); }
+    size_t First(uint64_t hash) const { return uint64_t{static_cast<uint32_t>(hash)} * buckets.size() >> 32; }
+    size_t After(size_t at) const { return at + 1 < buckets.size() ? at + 1 : 0; }
+    size_t Distance(size_t from, size_t to) const { return to + (to < from ? buckets.size() : 0) - from; }
     void Place(const Bucket& bucket);
     void Resize(size_t count);
 
-    std::vector<Bucket> buckets;  // none, or a power of two
+    std::vector<Bucket> buckets;  // none, or its first size times a power of two
     size_t size = 0;
   };
 
-  const Part& PartOf(uint64_t hash) const { return parts_[hash >> (64 - kPartBits)]; }
-  Part& PartOf(uint64_t hash) { return parts_[hash >> (64 - kPartBits)]; }
+  static size_t PartNumber(uint64_t hash) { return hash >> (64 - kPartBits); }
+  static size_t FirstSize(uint64_t hash) { return (size_t{1} << kPartBits) + PartNumber(hash); }
+  const Part& PartOf(uint64_t hash) const { return parts_[PartNumber(hash)]; }
+  Part& PartOf(uint64_t hash) { return parts_[PartNumber(hash)]; }
 
   std::array<Part, size_t{1} << kPartBits> parts_;
   size_t size_ = 0;
