@@ -3,8 +3,11 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <map>
+#include <numeric>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "orrery/storage/disk_read.h"
 #include "orrery/storage/row_key.h"
@@ -268,6 +271,64 @@ TEST_F(SweepPaceTest, LoadThatInterruptsAnIdleSweepMakesNoCommitMuchLarger) {
   ASSERT_TRUE(store_->has_chores());
   store_->DoChores();
   EXPECT_LE(MostWrittenAtOnce(300), 2 * usual_);
+}
+
+class LongJournalTest : public ResidentStoreTest {
+ protected:
+  LongJournalTest() {
+    limits_.journal_bytes = 256'000;
+    limits_.slice_bytes = 100;
+    EXPECT_TRUE(Start().ok());
+  }
+  void AddRows(SlotId slot, int count) {
+    for (int i = 0; i < count; ++i)
+      store_->Put(Table::kRows, WithSlot(slot, NumberedKey(slots_[slot].added++)), "v");
+  }
+  /// Ends a turn. Returns how many of the added rows it has written to their table, which it does in order.
+  uint64_t EndTurn(Durability durability = Durability::kMemory) {
+    store_->DoChores();
+    EXPECT_TRUE(store_->Commit(durability).ok());
+    const auto disk = database_.OpenShard();
+    uint64_t written = 0;
+    for (auto& [slot, rows] : slots_) {
+      for (; *disk->Get(Table::kRows, WithSlot(slot, NumberedKey(rows.stored))); ++rows.stored) ++written;
+    }
+    return written;
+  }
+
+ private:
+  struct RowCounts {
+    uint64_t added = 0;
+    uint64_t stored = 0;
+  };
+  std::map<SlotId, RowCounts> slots_;
+};
+
+// Regression: near the end of a sweep, the hot rows took its room. The rest then went into one commit.
+TEST_F(LongJournalTest, SweepThatHasCarriedMuchEndsInSmallSteps) {
+  constexpr uint64_t kHotRows = 20;
+  uint64_t most = 0;
+  for (uint64_t i = 0; i < 6'000; ++i) {
+    AddRows(kSlot, 6);
+    if (i % 10 == 0)
+      store_->Put(Table::kRows, WithSlot(kSlot + 1, NumberedKey(i / 10 % kHotRows)), std::string(700, 'v'));
+    AddRows(kSlot + 2, 1);
+    most = std::max(most, EndTurn());
+  }
+  EXPECT_GT(most, 0U);
+  EXPECT_LT(most, 100U);
+}
+
+TEST_F(LongJournalTest, CheckpointsForALargeRecordFollowInSmallSteps) {
+  while (EndTurn(Durability::kDisk) == 0) AddRows(kSlot, 10);
+  AddRows(kSlot, 200);
+  const uint64_t all_at_once = EndTurn(Durability::kDisk);
+  EXPECT_FALSE(store_->has_chores());
+  AddRows(kSlot, 200);
+  std::vector<uint64_t> steps = {EndTurn()};
+  while (store_->has_chores()) steps.push_back(EndTurn());
+  EXPECT_LT(std::ranges::max(steps), all_at_once / 10);
+  EXPECT_GT(std::reduce(steps.begin(), steps.end()), all_at_once / 2);
 }
 
 TEST_F(ResidentStoreTest, OldRecordsWaitWhileTheStoreIsBusy) {

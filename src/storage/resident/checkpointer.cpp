@@ -19,10 +19,14 @@ bool IsWorthCarrying(const Entry& entry) {
 
 }  // namespace
 
-void Checkpointer::CloseRecord() {
+void Checkpointer::CloseRecord(bool may_lag) {
   tick_bytes_ += journal_.open_bytes();
   unpaced_bytes_ += journal_.open_bytes();
-  if (unpaced_bytes_ >= limits_.slice_bytes) KeepPace(std::exchange(unpaced_bytes_, 0));
+  if (is_lagging()) {
+    const size_t lag_max = may_lag && sweep_ ? limits_.journal_bytes / 64 : 0;
+    const size_t due = unpaced_bytes_ - std::min(unpaced_bytes_, lag_max);
+    KeepPace(std::max(due, limits_.slice_bytes));
+  }
   journal_.Close();
   while (entries_.dirty_bytes() > limits_.memory_bytes / 2 && !journal_.needed().empty())
     SweepOn(SliceEntries());
@@ -33,6 +37,7 @@ void Checkpointer::CloseRecord() {
 // A sweep begins when three quarters of the journal are needed, and ends shortly before it is full. One
 // that began earlier frees less, so it must end sooner. Otherwise the next one would have no room.
 void Checkpointer::KeepPace(size_t logged_bytes) {
+  unpaced_bytes_ -= logged_bytes;
   journal_.DeleteReleased(2 * logged_bytes);
   const size_t sixteenth = limits_.journal_bytes / 16;
   if (journal_.needed_bytes() <= 12 * sixteenth) return;
@@ -40,7 +45,12 @@ void Checkpointer::KeepPace(size_t logged_bytes) {
   const size_t room =
       std::min(15 * sixteenth - std::min(15 * sixteenth, journal_.needed_bytes()), sweep_->room_bytes_left);
   sweep_->room_bytes_left = room - std::min(room, logged_bytes);
-  SweepOn(1 + sweep_->entries_left * logged_bytes / (1 + room + logged_bytes), Carry::kWhatIsHot);
+  const size_t on_time = sweep_->entries_left * logged_bytes / (1 + room + logged_bytes);
+  // A sweep can be late, because what it carries uses room, too. At this pace, all of it would take a sixth
+  // of the bytes that it frees. That is about the last sixteenth.
+  const size_t hurried = 6 * sweep_->entries * logged_bytes / (1 + sweep_->bytes);
+  if (on_time <= hurried && sweep_->entries_left > 0) return SweepOn(1 + on_time, Carry::kWhatIsHot);
+  SweepOn(1 + hurried);
 }
 
 // Sweeps usually begin at twelve sixteenths. Then they free little more than is logged meanwhile, and the
@@ -59,13 +69,14 @@ size_t Checkpointer::SliceEntries() const {
 // Takes the oldest third of the needed records. REQUIRES: the oldest is before records_end_max.
 void Checkpointer::BeginSweep(uint64_t records_end_max) {
   sweep_.emplace();
-  size_t bytes = 0;
+  size_t& bytes = sweep_->bytes;
   for (const RowJournal::Record& record : journal_.needed()) {
     if (record.number >= records_end_max || bytes > journal_.needed_bytes() / 3) break;
     sweep_->records_end = record.number + 1;
-    sweep_->entries_left += record.entries;
+    sweep_->entries += record.entries;
     bytes += record.bytes;
   }
+  sweep_->entries_left = sweep_->entries;
   sweep_->carry_bytes_left = bytes / 4;
   sweep_->room_bytes_left = bytes / 4 * 3;
 }
@@ -107,7 +118,8 @@ bool Checkpointer::has_idle_work() const {
          (journal_.has_released() || has_old_records());
 }
 
-void Checkpointer::DoIdleSlice() {
+void Checkpointer::DoSlice() {
+  if (is_lagging()) return KeepPace(limits_.slice_bytes);
   if (!has_idle_work()) return;
   --idle_slices_left_;
   if (journal_.has_released()) return journal_.DeleteReleased(4 * limits_.slice_bytes);

@@ -54,16 +54,17 @@ class Checkpointer {
     if (states_.Put(slot, state, journal_.open().number)) ++journal_.open().entries;
   }
   /// Closes the journal's open record. Keeps the journal and the dirty entries within their limits, with
-  /// about the same work for each byte that is logged.
-  void CloseRecord();
+  /// about the same work for each byte that is logged. may_lag: after a large record, DoSlice may do most of
+  /// that work in the next turns.
+  void CloseRecord(bool may_lag);
   /// The lowest limit of the journal at which sweeps would need less than twice their usual pace.
   size_t CalmLimit() const;
 
   /// Makes the records older. See ResidentStore::Tick.
   void Tick(bool needs_space);
-  /// Whether there are old records, and the loop has time for them.
-  bool has_idle_work() const;
-  void DoIdleSlice();
+  /// For a sweep that lags, or else for old records.
+  bool has_work() const { return is_lagging() || has_idle_work(); }
+  void DoSlice();
 
   /// Writes a slot's entries that are due. Returns how much of due.count_max it has used.
   size_t WriteSlot(SlotId slot, const Due& due) { return WriteSlot(slot, due, Carry::kNothing); }
@@ -76,13 +77,18 @@ class Checkpointer {
 
   struct Sweep {
     uint64_t records_end = 0;
-    size_t entries_left = 0;  ///< at most
+    size_t bytes = 0;    ///< of its records
+    size_t entries = 0;  ///< at most
+    size_t entries_left = 0;
     size_t slot = 0;
     size_t carry_bytes_left = 0;
     size_t room_bytes_left = 0;  ///< what may be logged until it ends
   };
 
+  bool is_lagging() const { return unpaced_bytes_ >= limits_.slice_bytes; }
   bool has_old_records() const;
+  /// Whether there are old records, and the loop has time for them.
+  bool has_idle_work() const;
   size_t SliceEntries() const;
   size_t NextDirtySlot(size_t from) const;
   void BeginSweep(uint64_t records_end_max);
@@ -104,7 +110,7 @@ class Checkpointer {
   DirtyStates states_;
   std::optional<Sweep> sweep_;
   std::map<SlotId, DueWalk> walks_;  // of the slots in which a slice has ended
-  size_t unpaced_bytes_ = 0;         // logged since the last call of KeepPace
+  size_t unpaced_bytes_ = 0;         // logged, but KeepPace has not made up for them
   std::deque<uint64_t> ticks_;       // the number of the open record at each of the last ticks
   uint64_t old_records_end_ = 0;
   size_t tick_bytes_ = 0;  // logged since the last tick

@@ -23,7 +23,7 @@ bool ResidentStore::HasPending() const {
 
 Status ResidentStore::Commit(Durability durability) {
   if (!ORRERY_MUTATION("delayed-changes-miss-their-commit")) delayed_->Apply();
-  checkpointer_->CloseRecord();
+  checkpointer_->CloseRecord(/*may_lag=*/durability == Durability::kMemory);  // further syncs would cost more
   if (limits_.journal_bytes > journal_cap_) FitJournalToCap();
   Status committed = disk_->Commit(durability);
   writes_->OnCommit();
@@ -81,12 +81,12 @@ void ResidentStore::CapMemory(size_t bytes) {
 }
 
 bool ResidentStore::has_chores() const {
-  return entries_->has_doomed() || checkpointer_->has_idle_work();
+  return entries_->has_doomed() || checkpointer_->has_work();
 }
 
 void ResidentStore::DoChores() {
   entries_->FreeDoomed(limits_.freed_per_turn);
-  checkpointer_->DoIdleSlice();
+  checkpointer_->DoSlice();
   Publish();
 }
 
