@@ -45,9 +45,9 @@ class StagedChanges::Overlay final : public BufferedRowStore {
                                                         uint64_t /*hash*/) const override {
     return base_.View(table, key);
   }
-  std::unique_ptr<Cursor> ScanCommitted(Table table, std::string_view prefix,
-                                        std::string_view start) const override {
-    return base_.Scan(table, prefix, start);
+  std::unique_ptr<Cursor> ScanCommitted(Table table, std::string_view prefix, std::string_view start,
+                                        size_t skips_max) const override {
+    return base_.ScanPart(table, prefix, start, skips_max);
   }
   std::unique_ptr<Snapshot> SnapshotCommitted() const override {
     return std::make_unique<FailedSnapshot>(NeverCommitted());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "orrery/base/marks.h"
 #include "orrery/storage/checked_cursor.h"
 #include "orrery/storage/slot_row_key.h"
 #include "orrery/storage/transaction.h"
@@ -17,14 +18,23 @@ bool Transaction::IsBreakDueInWalk() const {
   return IsBreakDue() && open_cursors_ <= 1;
 }
 
+// A deleted row takes about half as long as another one. REQUIRES: the walk counts as open.
+size_t Transaction::SkipsUntilBreak() const {
+  const bool can_pause = context_.breaks != nullptr && context_.breaks->can_pause() && open_cursors_ <= 1;
+  return can_pause && !ORRERY_MUTATION("deleted-rows-walked-in-one-step")
+             ? 2 * context_.breaks->rows_left() + 1
+             : kAllSkips;
+}
+
 void Transaction::MayTakeBreakInWalk(std::string_view prefix, CheckedCursor* cursor) const {
-  if (!IsBreakDueInWalk() || !cursor->status().ok()) return;
+  if ((!IsBreakDueInWalk() && !cursor->stop()) || !cursor->status().ok()) return;
   const std::string stored_prefix = WithSlot(context_.slot, prefix);
-  const std::optional<std::string> next =
-      cursor->Valid() ? std::optional<std::string>(cursor->key()) : std::nullopt;
-  cursor->Close();
-  context_.breaks->Take();
-  if (next) cursor->GoOnWith(store_->Scan(Table::kRows, stored_prefix, *next));
+  do {
+    const std::optional<std::string> next = cursor->Valid() ? std::string(cursor->key()) : cursor->stop();
+    cursor->Close();
+    context_.breaks->Take();
+    if (next) cursor->GoOnWith(store_->ScanPart(Table::kRows, stored_prefix, *next, SkipsUntilBreak()));
+  } while (cursor->stop() && status_.ok() && !ORRERY_MUTATION("walks-end-at-their-second-stop"));
 }
 
 // Passes one or more stored rows before `end`, which may be empty. Returns whether on_bytes wants more.
@@ -62,14 +72,14 @@ void Transaction::Walk(std::string_view prefix, std::string_view from, const OnR
   if (const std::string_view end = meets_scope ? scopes_.EndOfTrimAt(first_stored) : std::string_view();
       !end.empty() && end.starts_with(prefix))
     first_stored = end;
+  ++open_cursors_;
   const auto cursor =
       ScanRows(*store_, context_.observer, context_.slot, SlotRowKey(context_.slot, prefix).view(),
-               SlotRowKey(context_.slot, first_stored).view());
+               SlotRowKey(context_.slot, first_stored).view(), SkipsUntilBreak());
   OwnRowCursor own = OwnRows(prefix, from);
   const auto on_stored = [&](std::string_view row_key, std::string_view bytes) {
     return (meets_scope && IsInScope(row_key)) || on_bytes(row_key, bytes);
   };
-  ++open_cursors_;
   for (bool goes_on = true; goes_on;) {
     MayTakeBreakInWalk(prefix, cursor.get());
     if (!status_.ok()) break;

@@ -23,16 +23,20 @@ Result<std::optional<std::string_view>> ViewOf(const MemoryTables::Version* vers
   return std::optional<std::string_view>(version->value);
 }
 
+// The tables keep no deleted keys. To stop like RocksDB, it pretends that one follows each key. With an even
+// limit, it pretends that many come before the first.
 class MemoryCursor final : public Cursor {
  public:
   MemoryCursor(const MemoryTables::Keys& keys, std::string_view prefix, std::string_view start,
-               CommitNumber at)
-      : keys_(keys), prefix_(prefix), at_(at), position_(keys.lower_bound(start)) {
+               CommitNumber at, size_t skips_max = kAllSkips)
+      : keys_(keys), prefix_(prefix), at_(at), position_(keys.lower_bound(start)), steps_left_(skips_max) {
     Settle();
+    if (skips_max % 2 == 0 && Valid() && position_->first > start) StopAt(position_->first);
   }
 
   bool Valid() const override { return version_ != nullptr; }
   void Next() override {
+    if (--steps_left_ == 0) return StopAt(position_->first + '\0');
     ++position_;
     Settle();
   }
@@ -41,6 +45,10 @@ class MemoryCursor final : public Cursor {
   Status status() const override { return status_; }
 
  private:
+  void StopAt(std::string key) {
+    stop_ = std::move(key);
+    version_ = nullptr;
+  }
   void Settle() {
     version_ = nullptr;
     for (; position_ != keys_.end() && position_->first.starts_with(prefix_); ++position_) {
@@ -63,6 +71,7 @@ class MemoryCursor final : public Cursor {
   const std::string prefix_;
   const CommitNumber at_;
   MemoryTables::Keys::const_iterator position_;
+  size_t steps_left_;
   const MemoryTables::Version* version_ = nullptr;
   std::string value_;
   Status status_;
@@ -107,9 +116,9 @@ Result<std::optional<std::string_view>> MemoryRowStore::ReadCommitted(Table tabl
 }
 
 std::unique_ptr<Cursor> MemoryRowStore::ScanCommitted(Table table, std::string_view prefix,
-                                                      std::string_view start) const {
+                                                      std::string_view start, size_t skips_max) const {
   const MemoryTables& tables = *database_->tables_;
-  return std::make_unique<MemoryCursor>(tables.keys(table), prefix, start, tables.newest());
+  return std::make_unique<MemoryCursor>(tables.keys(table), prefix, start, tables.newest(), skips_max);
 }
 
 std::unique_ptr<Snapshot> MemoryRowStore::SnapshotCommitted() const {
@@ -128,7 +137,7 @@ Status MemoryRowStore::Write(const PendingBatch& batch, Durability durability) {
 void MemoryRowStore::ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) {
   MakeReads(&reads, [this](DiskRead* read) {
     if (read->is_walk()) {
-      read->TakeRows(ScanCommitted(read->table, read->key, read->start()).get());
+      read->TakeRows(ScanCommitted(read->table, read->key, read->start(), kAllSkips).get());
     } else if (const auto value = ReadCommitted(read->table, read->key, 0); value.ok()) {
       read->value = *value;
       read->outcome = DiskRead::Outcome::kAll;

@@ -23,8 +23,8 @@ class MemoryRowStore final : public BufferedRowStore {
  protected:
   Result<std::optional<std::string_view>> ReadCommitted(Table table, std::string_view key,
                                                         uint64_t hash) const override;
-  std::unique_ptr<Cursor> ScanCommitted(Table table, std::string_view prefix,
-                                        std::string_view start) const override;
+  std::unique_ptr<Cursor> ScanCommitted(Table table, std::string_view prefix, std::string_view start,
+                                        size_t skips_max) const override;
   std::unique_ptr<Snapshot> SnapshotCommitted() const override;
   Status Write(const PendingBatch& batch, Durability durability) override;
 

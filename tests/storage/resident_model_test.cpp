@@ -150,7 +150,8 @@ class ResidentModel {
         OneIn(2) ? DiskRead{tables_[t], key} : DiskRead{tables_[t], DrawPrefixOf(key), 1 + random_.Below(8)};
     const bool lacks = read.is_walk() ? store_->LacksRun(read.table, read.key, key, read.rows_max)
                                       : store_->Lacks(read.table, key);
-    Expect(!lacks || store_->MayLack(LeadingSlot(key)), "what a slot may lack");
+    Expect(!lacks || read.table == Table::kExpiry || store_->MayLack(LeadingSlot(key)),
+           "what a slot may lack");
     store_->ReadSoon({read}, [](const auto& /*results*/) {});
   }
 
@@ -174,6 +175,11 @@ class ResidentModel {
 
   void WalkInRuns(size_t t) {
     const std::string prefix = DrawPrefixOf(DrawKey());
+    if (OneIn(2)) {
+      return Expect(
+          ReadInParts(*store_, tables_[t], prefix, 1 + random_.Below(4)) == Range(now_[t], prefix, prefix),
+          "a walk in parts");
+    }
     const auto cursor = store_->Scan(tables_[t], prefix);
     Rows passed;
     while (cursor->Valid()) {
@@ -197,6 +203,7 @@ class ResidentModel {
     store_->DoChores();
     const bool syncs = OneIn(8);
     Expect(store_->Commit(syncs ? Durability::kDisk : Durability::kMemory).ok(), "a commit");
+    Expect(!store_->HasPending(), "what is left after a commit");
     if (syncs) states_.clear();
     states_.push_back(now_);
     std::map<std::string, uint64_t> numbers;

@@ -238,6 +238,28 @@ TEST_P(RowStoreContract, DeletePrefixDeletesManyRowsAtOnce) {
   EXPECT_EQ(ReadAll(store(), Table::kRows), (Rows{{"slot 2, row 1", "value"}}));
 }
 
+// One long run of deletions, then many short ones. The second walk meets them after their commit.
+TEST_P(RowStoreContract, WalkInPartsStopsAmongDeletedKeys) {
+  Rows rows, left;
+  for (uint64_t i = 0; i < 10'000; ++i) rows.emplace_back(NumberedKey(i), "value");
+  PutCommitted(rows);
+  for (size_t i = 0; i < rows.size(); ++i) {
+    if (i >= 5'000 && i % 50 == 0) {
+      left.push_back(rows[i]);
+    } else {
+      store().Delete(Table::kRows, rows[i].first);
+    }
+  }
+  const bool keeps_deleted_keys = GetParam().make == MakeRocksHarness;
+  for (const bool is_pending : {true, false}) {
+    size_t stops = 0;
+    EXPECT_EQ(ReadInParts(store(), Table::kRows, "row", 100, &stops), left);
+    EXPECT_GT(stops, is_pending || keeps_deleted_keys ? 60U : 0U);
+    EXPECT_EQ(ReadAll(store(), Table::kRows, "row"), left);
+    ASSERT_TRUE(store().Commit(Durability::kMemory).ok());
+  }
+}
+
 // Snapshots
 
 TEST_P(RowStoreContract, SnapshotStaysAsItWas) {

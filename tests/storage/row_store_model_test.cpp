@@ -111,6 +111,7 @@ void RowStoreModel::Compare() {
   const std::string prefix = key.substr(0, 1 + random_.Below(key.size()));
   const std::string from = random_.OneIn(2) ? prefix + random_.Bytes(3, "ab\xff") : "";
   ASSERT_EQ(ReadAll(store, kTables[t], prefix, from), Range(model, prefix, from));
+  ASSERT_EQ(ReadInParts(store, kTables[t], prefix, 1 + random_.Below(4)), Range(model, prefix, ""));
 }
 
 void RowStoreModel::Commit() {

@@ -175,6 +175,21 @@ Rows ReadAll(const RowStore& store, Table table, std::string_view prefix, std::s
   return ReadAll(store.Scan(table, prefix, from));
 }
 
+Rows ReadInParts(const RowStore& store, Table table, std::string_view prefix, size_t skips_max,
+                 size_t* stops) {
+  Rows rows;
+  for (std::string from(prefix);;) {
+    const auto cursor = store.ScanPart(table, prefix, from, skips_max);
+    for (; cursor->Valid(); cursor->Next()) rows.emplace_back(cursor->key(), cursor->value());
+    if (!cursor->status().ok()) rows.emplace_back("error", cursor->status().message());
+    const std::optional<std::string>& stop = cursor->stop();
+    if (stop && *stop <= from) rows.emplace_back("error", "no progress");
+    if (!stop || *stop <= from) return rows;
+    from = *stop;
+    if (stops != nullptr) ++*stops;
+  }
+}
+
 std::string ReadOne(const RowStore& store, Table table, std::string_view key) {
   const auto value = store.Get(table, key);
   if (!value.ok()) return "error: " + value.status().message();

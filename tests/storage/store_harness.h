@@ -62,6 +62,9 @@ using Rows = std::vector<std::pair<std::string, std::string>>;
 /// no test expects.
 Rows ReadAll(std::unique_ptr<Cursor> cursor);
 Rows ReadAll(const RowStore& store, Table table, std::string_view prefix = {}, std::string_view from = {});
+/// Like ReadAll, with RowStore::ScanPart. Counts the cursors that stop early.
+Rows ReadInParts(const RowStore& store, Table table, std::string_view prefix, size_t skips_max,
+                 size_t* stops = nullptr);
 
 /// The value, "(none)" if there is none, or "error: " with the error's text.
 std::string ReadOne(const RowStore& store, Table table, std::string_view key);

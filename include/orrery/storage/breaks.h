@@ -32,6 +32,8 @@ class Breaks {
     rows_left_ -= std::min(rows_left_, kRowsPerLookup - 1 + row_key.size() / kBytesPerRow);
   }
   bool can_pause() const { return rows_left_ < kNever / 2; }
+  /// Until the next break.
+  size_t rows_left() const { return rows_left_; }
   /// Returns in a later turn. REQUIRES: can_pause().
   virtual void Take() = 0;
   /// For a loop over rows that does not use the store.

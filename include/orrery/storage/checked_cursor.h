@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -32,6 +33,7 @@ class CheckedCursor final : public Cursor {
   std::string_view key() const override { return rows_->key(); }
   std::string_view value() const override { return rows_->value(); }
   Status status() const override;
+  const std::optional<std::string>& stop() const override { return rows_ != nullptr ? rows_->stop() : stop_; }
 
   /// The walk can outlast a commit: close it, and go on with a new cursor at the same key. A closed
   /// cursor is at its end.
@@ -44,9 +46,10 @@ class CheckedCursor final : public Cursor {
   RowTotals seen_;
 };
 
-/// Like RowStore::Scan for Table::kRows, but checked if the observer knows what the walk must find.
+/// Like RowStore::ScanPart for Table::kRows, but checked if the observer knows what the walk must find.
 /// `observer` may be null. REQUIRES: `prefix` begins with the slot, and `start` with `prefix`.
 std::unique_ptr<CheckedCursor> ScanRows(const RowStore& store, const RowObserver* observer, SlotId slot,
-                                        std::string_view prefix, std::string_view start);
+                                        std::string_view prefix, std::string_view start,
+                                        size_t skips_max = kAllSkips);
 
 }  // namespace orrery::storage

@@ -34,7 +34,7 @@ struct DiskRead {
   std::string children = {};
   bool only_fills_caches = false;  ///< the outcome does not matter
   std::string from = {};           ///< where such a walk begins, if not at its prefix
-  uint64_t skips_max = 0;          ///< a walk may give up after this many deleted keys in a row; 0: never
+  uint64_t skips_max = kAllSkips;  ///< a walk may give up after this many deleted keys in a row
 
   Outcome outcome = Outcome::kNothing;
   std::optional<std::string> value = std::nullopt;             ///< of a single key

@@ -124,7 +124,7 @@ class ResidentStore final : public RowStore {
   /// The same for the entries in memory. Call it regularly: each call frees at most half a megabyte.
   void CapMemory(size_t bytes);
   /// Call this before each turn's commit. Does a slice of the work that can wait:
-  /// checkpoints of old records, and freeing the entries of deleted ranges.
+  /// a sweep that lags, checkpoints of old records, and freeing the entries of deleted ranges.
   void DoChores();
   bool has_chores() const;
   /// Checkpoints all records. Commits that, unless other changes are pending. If this commit fails, so does
@@ -148,8 +148,8 @@ class ResidentStore final : public RowStore {
   /// REQUIRES: for rows and derived entries, the prefix begins with a slot.
   void DeletePrefix(Table table, std::string_view prefix, std::string_view end = {}) override;
   /// A walk over several slots first checkpoints the table, in the pending batch.
-  std::unique_ptr<Cursor> Scan(Table table, std::string_view prefix,
-                               std::string_view from = {}) const override;
+  std::unique_ptr<Cursor> ScanPart(Table table, std::string_view prefix, std::string_view from,
+                                   size_t skips_max) const override;
   bool MayLack(SlotId slot) const override;
   bool Lacks(Table table, std::string_view key) const override;
   bool LacksRun(Table table, std::string_view prefix, std::string_view from, size_t steps) const override;

@@ -36,6 +36,9 @@ inline constexpr size_t kTableCount = 8;
 /// The results of RowStore::HintFor for the rows of one command or event. The first 0 ends the list.
 using RowHints = std::array<uint64_t, 4>;
 
+/// For RowStore::ScanPart: the cursor never stops early.
+inline constexpr size_t kAllSkips = SIZE_MAX;
+
 /// Iterates over a table in key order. It must not outlive the store or snapshot that has made it, and is
 /// used on the same thread. key() and value() are valid until the cursor moves.
 class Cursor {
@@ -60,8 +63,14 @@ class Cursor {
   virtual std::string_view key() const = 0;
   virtual std::string_view value() const = 0;
   /// If a block cannot be read, the cursor becomes invalid and status() has the error. So check status() at
-  /// the end: only Ok means that there are no more keys.
+  /// the end: only Ok without a stop() means that there are no more keys.
   virtual Status status() const = 0;
+  /// Only for RowStore::ScanPart. If the cursor has become invalid early, this is the key at which a new one
+  /// must begin. It is greater than the key at which this one has begun.
+  virtual const std::optional<std::string>& stop() const { return stop_; }
+
+ protected:
+  std::optional<std::string> stop_;
 };
 
 /// The contents of a store at one instant. Must not outlive the store.
@@ -133,8 +142,13 @@ class RowStore {
   virtual void DeletePrefix(Table table, std::string_view prefix, std::string_view end = {}) = 0;
   /// Like Snapshot::Scan, but includes pending changes. The cursor must not be used after the next change of
   /// the table or after Commit.
-  virtual std::unique_ptr<Cursor> Scan(Table table, std::string_view prefix,
-                                       std::string_view from = {}) const = 0;
+  std::unique_ptr<Cursor> Scan(Table table, std::string_view prefix, std::string_view from = {}) const {
+    return ScanPart(table, prefix, from, kAllSkips);
+  }
+  /// Like Scan, for a caller that takes breaks. Millions of deleted keys may lie between two others, so the
+  /// cursor may stop once it has skipped about skips_max in all (Cursor::stop). REQUIRES: skips_max > 0.
+  virtual std::unique_ptr<Cursor> ScanPart(Table table, std::string_view prefix, std::string_view from,
+                                           size_t skips_max) const = 0;
 
   /// Reading ahead, so that the loop need not wait for the disk. It never changes what other reads return.
   /// MayLack is cheap. If it is false, so are Lacks and LacksRun for the slot's rows and index.

@@ -358,6 +358,7 @@ class Transaction {
   void ForgetTouched();
   bool IsBreakDue() const { return context_.breaks != nullptr && context_.breaks->CountRow(); }
   bool IsBreakDueInWalk() const;
+  size_t SkipsUntilBreak() const;
   void MayTakeBreakInWalk(std::string_view prefix, CheckedCursor* cursor) const;
 
   /// Calls on_row for rows that this command has touched and on_bytes for all others, in order, until one of

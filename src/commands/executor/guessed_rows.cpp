@@ -131,7 +131,7 @@ class MissGuesser {
     return true;
   }
 
-  void WantFirstRows(size_t count, uint64_t skips_max = 0) {
+  void WantFirstRows(size_t count, uint64_t skips_max = storage::kAllSkips) {
     if (store_.LacksRun(storage::Table::kRows, prefix_, prefix_, kFirstKeyRows))
       reads_.push_back({.key = prefix_, .rows_max = count, .skips_max = skips_max});
   }

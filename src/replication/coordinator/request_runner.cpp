@@ -38,13 +38,13 @@ bool MakesRoom(const Request& request) {
          IsInternalRequest(InternalRequest::kEvict, request);
 }
 
-// A walk over keys reads their values, and a few hundred whole strings may have many megabytes.
-bool WalksManyStrings(const SlotReplica& replica, const Request& request) {
-  constexpr uint64_t kFewRows = 32;
-  if (replica.row_count() < kFewRows || request.args.size() < 2) return false;
-  const bool walks = IsInternalRequest(InternalRequest::kScan, request) ||
-                     IsInternalRequest(InternalRequest::kExport, request);
-  return walks && !ORRERY_MUTATION("strings-walked-in-one-step");
+// A few hundred strings may have many megabytes, and a few rows may lie among millions of deleted ones.
+bool MayWalkFar(const SlotReplica& replica, const Request& request, const CommandExecutor& executor) {
+  if (replica.collection_rows() > 0 && !executor.IsFast(request)) return true;
+  if (request.args.size() < 2) return false;
+  const bool walks_keys = IsInternalRequest(InternalRequest::kScan, request) ||
+                          IsInternalRequest(InternalRequest::kExport, request);
+  return walks_keys && !ORRERY_MUTATION("strings-walked-in-one-step");
 }
 
 }  // namespace
@@ -175,7 +175,7 @@ bool RequestRunner::MayTakeLong(const CoordinatedSlot& slot, const Request& requ
   const bool has_much_data = replica.has_large_values() || replica.row_count() + bytes / kRowBytesMin >=
                                                                context_.options.rows_between_breaks;
   const bool is_batch = request.args.size() > 1 && IsInternalRequest(InternalRequest::kBatch, request);
-  if (!has_much_data && !is_batch && !WalksManyStrings(replica, request) &&
+  if (!has_much_data && !is_batch && !MayWalkFar(replica, request, *context_.executor) &&
       (!BringsChunkedValue(request) || ORRERY_MUTATION("attached-zeros-take-no-breaks")))
     return false;
   if (!slot.participants.we_are_home) return false;

@@ -54,14 +54,14 @@ void BufferedRowStore::RetractIfNeedless(Table table, std::string_view key) {
   pending_.Retract(table, key, hash);
 }
 
-std::unique_ptr<Cursor> BufferedRowStore::Scan(Table table, std::string_view prefix,
-                                               std::string_view from) const {
+std::unique_ptr<Cursor> BufferedRowStore::ScanPart(Table table, std::string_view prefix,
+                                                   std::string_view from, size_t skips_max) const {
   const std::string_view start = std::max(prefix, from);
-  if (!pending_.Touches(table)) return ScanCommitted(table, prefix, start);
-  const auto scan_committed = [this, table](std::string_view under, std::string_view at) {
-    return ScanCommitted(table, under, at);
+  if (!pending_.Touches(table)) return ScanCommitted(table, prefix, start, skips_max);
+  const auto scan_committed = [this, table, skips_max](std::string_view under, std::string_view at) {
+    return ScanCommitted(table, under, at, skips_max);
   };
-  return std::make_unique<MergedCursor>(scan_committed, pending_, &gaps_, table, prefix, start);
+  return std::make_unique<MergedCursor>(scan_committed, pending_, &gaps_, table, prefix, start, skips_max);
 }
 
 Status BufferedRowStore::Commit(Durability durability) {

@@ -21,7 +21,8 @@ class BufferedRowStore : public RowStore {
   void Delete(Table table, std::string_view key) override;
   void DeleteOfSize(Table table, std::string_view key, size_t value_bytes) final;
   void DeletePrefix(Table table, std::string_view prefix, std::string_view end) final;
-  std::unique_ptr<Cursor> Scan(Table table, std::string_view prefix, std::string_view from) const final;
+  std::unique_ptr<Cursor> ScanPart(Table table, std::string_view prefix, std::string_view from,
+                                   size_t skips_max) const final;
   bool HasPending() const final { return !pending_.empty(); }
   Status Commit(Durability durability) final;
   std::unique_ptr<Snapshot> TakeSnapshot(std::span<const SlotId> slots) final;
@@ -37,8 +38,8 @@ class BufferedRowStore : public RowStore {
   virtual Result<std::optional<std::string_view>> ReadCommitted(Table table, std::string_view key,
                                                                 uint64_t hash) const = 0;
   /// REQUIRES: start >= prefix.
-  virtual std::unique_ptr<Cursor> ScanCommitted(Table table, std::string_view prefix,
-                                                std::string_view start) const = 0;
+  virtual std::unique_ptr<Cursor> ScanCommitted(Table table, std::string_view prefix, std::string_view start,
+                                                size_t skips_max) const = 0;
   virtual std::unique_ptr<Snapshot> SnapshotCommitted() const = 0;
   /// Writes the whole batch atomically. Also called with an empty batch, so that a shard without changes
   /// finds out that the commit of another shard has failed.

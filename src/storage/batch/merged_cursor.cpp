@@ -1,16 +1,18 @@
 #include "storage/batch/merged_cursor.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace orrery::storage {
 
 MergedCursor::MergedCursor(ScanCommitted scan_committed, const PendingBatch& pending, DeletedRanges* gaps,
-                           Table table, std::string_view prefix, std::string_view start)
+                           Table table, std::string_view prefix, std::string_view start, size_t skips_max)
     : scan_committed_(std::move(scan_committed)),
       pending_(pending),
       gaps_(*gaps),
       table_(table),
-      prefix_(prefix) {
+      prefix_(prefix),
+      skips_left_(skips_max) {
   SeekCommitted(start);
   const PendingBatch::Ordered& order = pending_.InOrder(table_);
   next_pending_ = order.lower_bound(HeadedView(start));
@@ -58,11 +60,12 @@ void MergedCursor::Settle() {
   at_ = Source::kNowhere;
   std::string_view first_deleted;
   size_t deletions = 0;
-  while (!Valid() && (HasCommitted() || !AtPendingEnd())) {
+  while (!Valid()) {
     // We cannot tell which committed keys follow an unreadable block. So the walk ends here, even if there
     // are more pending keys.
     if (!HasCommitted() && !status().ok()) return;
     const bool has_pending = !AtPendingEnd();
+    if (MustStop(has_pending) || (!has_pending && !HasCommitted())) break;
     if (has_pending && (!HasCommitted() || next_pending_->first <= committed_->key())) {
       if (HasCommitted() && committed_->key() == next_pending_->first) committed_->Next();
       if (next_pending_->second->deleted) {
@@ -79,10 +82,22 @@ void MergedCursor::Settle() {
     }
   }
   if (table_ == Table::kRows && deletions >= DeletedRanges::kWorthNoting && status().ok())
-    gaps_.Note(table_, first_deleted, Valid() ? std::string(key()) : PrefixEnd(prefix_));
+    gaps_.Note(table_, first_deleted, Valid() ? std::string(key()) : stop_.value_or(PrefixEnd(prefix_)));
+}
+
+bool MergedCursor::MustStop(bool has_pending) {
+  const bool has_stopped = committed_ != nullptr && committed_->stop();
+  if (has_stopped && (!has_pending || *committed_->stop() <= next_pending_->first)) {
+    stop_ = committed_->stop();
+  } else if (skips_left_ == 0 && has_pending) {
+    stop_ = HasCommitted() ? std::min<std::string_view>(committed_->key(), next_pending_->first)
+                           : next_pending_->first;
+  }
+  return stop_.has_value();
 }
 
 void MergedCursor::PassDeletion() {
+  --skips_left_;
   const std::string* const gap_end = gaps_.EndOf(table_, next_pending_->first);
   if (gap_end == nullptr || !status().ok()) {
     ++next_pending_;

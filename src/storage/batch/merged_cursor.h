@@ -19,10 +19,10 @@ class MergedCursor final : public Cursor {
   /// Opens a cursor over the table's committed entries.
   using ScanCommitted =
       std::function<std::unique_ptr<Cursor>(std::string_view prefix, std::string_view start)>;
-  /// gaps: the long runs of pending deletions. The cursor skips them, and notes new ones. REQUIRES: start >=
-  /// prefix.
+  /// gaps: the long runs of pending deletions. The cursor skips them, and notes new ones. skips_max: see
+  /// RowStore::ScanPart. REQUIRES: start >= prefix.
   MergedCursor(ScanCommitted scan_committed, const PendingBatch& pending, DeletedRanges* gaps, Table table,
-               std::string_view prefix, std::string_view start);
+               std::string_view prefix, std::string_view start, size_t skips_max = kAllSkips);
 
   bool Valid() const override { return at_ != Source::kNowhere; }
   void Next() override;
@@ -36,6 +36,7 @@ class MergedCursor final : public Cursor {
 
   void SeekCommitted(std::string_view from);
   void Settle();
+  bool MustStop(bool has_pending);
   void PassDeletion();
   std::optional<std::string_view> NextChangedKey() const;
   bool HasCommitted() const { return committed_ != nullptr && committed_->Valid(); }
@@ -54,6 +55,7 @@ class MergedCursor final : public Cursor {
   const std::string prefix_;
   PendingBatch::Ordered::const_iterator next_pending_;
   PendingBatch::Ordered::const_iterator pending_end_;
+  size_t skips_left_;
   Source at_ = Source::kNowhere;
   // While at_ is kCommitted: the batch changes nothing between the current key and this one, or the end.
   std::optional<std::string_view> unchanged_until_;

@@ -46,7 +46,7 @@ class ReadRowsCursor final : public Cursor {
 }  // namespace
 
 ResidentCursor::ResidentCursor(const Source& source, Table table, std::string_view prefix,
-                               std::string_view start)
+                               std::string_view start, size_t skips_max)
     : entries_(*source.entries),
       disk_(*source.disk),
       read_(source.read),
@@ -56,7 +56,8 @@ ResidentCursor::ResidentCursor(const Source& source, Table table, std::string_vi
       prefix_(prefix),
       order_(entries_.OrderOf(table, LeadingSlot(prefix))),
       at_(order_.Seek(start)),
-      keys_to_load_(kFirstKeysToLoad) {
+      keys_to_load_(kFirstKeysToLoad),
+      skips_max_(skips_max) {
   entries_.Pin(&entry_);
   if (order_.GapBefore(at_) == Gap::kUnknown) at_ = Bound(start, 0, at_);
   Settle();
@@ -137,14 +138,24 @@ void ResidentCursor::FindEntry() {
 void ResidentCursor::Settle() {
   while (at_ != order_.entries.end() && (*at_)->key().starts_with(prefix_)) {
     entry_ = *at_;
+    if (skips_ >= skips_max_) {
+      stop_ = entry_->key();
+      break;
+    }
     if (entry_->state() == State::kUnknown && !Load(Need::kEntry)) return;
     if (entry_->state() == State::kPresent || large_ != nullptr) {
       version_ = entries_.version();
       return;
     }
     if (!Step()) return;
+    CountSkip();
   }
   entry_ = nullptr;
+}
+
+// Returns whether the cursor may skip more.
+bool ResidentCursor::CountSkip() {
+  return ++skips_ < skips_max_;
 }
 
 // Moves at_ to the next entry. Returns false if the disk fails.
@@ -163,21 +174,23 @@ Order::Position ResidentCursor::Bound(std::string_view key, size_t value_bytes, 
 }
 
 // Notes that the disk has no keys from *last up to `key`, and moves *last to the last entry before that key.
-// The caller notes the gap after it. Returns false if it stops early, at keys that need no loading.
+// The caller notes the gap after it. Returns false if it stops early: at keys that need no loading, or after
+// many skips.
 bool ResidentCursor::PassTo(std::string_view key, Order::Position* last) {
   for (auto next = std::next(*last); next != order_.entries.end() && (key.empty() || (*next)->key() < key);
        ++next) {
     NoteWalked(**last);
     *last = next;
     if ((*next)->state() == State::kUnknown) entries_.ClearValue(*next, State::kPassed);
-    if ((*next)->gap != Gap::kUnknown) return false;
+    if ((*next)->gap != Gap::kUnknown || ((*next)->state() != State::kPresent && !CountSkip())) return false;
   }
   return true;
 }
 
-// The disk has no more keys with the prefix.
-void ResidentCursor::PassToEnd(Order::Position last) {
-  std::string end = PrefixEnd(prefix_);
+// The disk has no more keys with the prefix, or none before its cursor's stop.
+void ResidentCursor::PassToEnd(const Cursor& stored, Order::Position last) {
+  if (stored.stop()) skips_ = skips_max_;
+  std::string end = stored.stop().value_or(PrefixEnd(prefix_));
   if (!end.starts_with(std::string_view(prefix_).substr(0, kSlotPrefixBytes))) end.clear();
   if (!PassTo(end, &last)) return;
   Entry* const entry = *last;
@@ -191,8 +204,8 @@ bool ResidentCursor::Load(Need need) {
   FindEntry();
   const bool needs_entry = need == Need::kEntry;
   const std::string from = std::string(entry_->key()) + std::string(needs_entry ? 0 : 1, '\0');
-  std::unique_ptr<Cursor> stored =
-      read_ != nullptr ? std::make_unique<ReadRowsCursor>(*read_, from) : disk_.Scan(table_, prefix_, from);
+  std::unique_ptr<Cursor> stored = read_ != nullptr ? std::make_unique<ReadRowsCursor>(*read_, from)
+                                                    : disk_.ScanPart(table_, prefix_, from, skips_max_);
   if (needs_entry && stored->Valid() && stored->key() == entry_->key()) {
     if (stored->value().size() > limits_.ValueBytesMax()) {
       large_ = std::move(stored);
@@ -223,7 +236,7 @@ void ResidentCursor::LoadFollowing(Cursor* stored) {
     const Entry* const known = entries_.Find(table_, key, HashEntry(table_, key));
     const bool is_deleted =
         known != nullptr && known->state() == State::kAbsent && !ORRERY_MUTATION("walk-loads-deleted-keys");
-    if (is_deleted && !known->is_ordered) continue;
+    if (is_deleted && CountSkip() && !known->is_ordered) continue;
     Entry* const before = *last;
     const bool fits = stored->value().size() <= limits_.ValueBytesMax();
     last = Bound(key, fits ? stored->value().size() : 0, std::next(last));
@@ -232,8 +245,9 @@ void ResidentCursor::LoadFollowing(Cursor* stored) {
     if (entry->state() != State::kPresent && !is_deleted)
       fits ? entries_.SetValue(entry, stored->value()) : entries_.ClearValue(entry, State::kUnknown);
     if (!fits || entry->gap != Gap::kUnknown || --keys_left == 0 || entries_.bytes() >= bytes_end) return;
+    if (skips_ >= skips_max_) return;
   }
-  if (stored->status().ok()) PassToEnd(last);
+  if (stored->status().ok()) PassToEnd(*stored, last);
 }
 
 }  // namespace orrery::storage::resident

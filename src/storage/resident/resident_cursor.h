@@ -25,8 +25,9 @@ class ResidentCursor final : public Cursor {
     /// If given, it takes the place of the disk. The cursor fails where its rows end too early.
     const DiskRead* read = nullptr;
   };
-  /// REQUIRES: prefix begins with a slot, and start with prefix.
-  ResidentCursor(const Source& source, Table table, std::string_view prefix, std::string_view start);
+  /// REQUIRES: prefix begins with a slot, and start with prefix. skips_max: see RowStore::ScanPart.
+  ResidentCursor(const Source& source, Table table, std::string_view prefix, std::string_view start,
+                 size_t skips_max = kAllSkips);
   ~ResidentCursor() override { entries_.Unpin(&entry_); }
   ResidentCursor(const ResidentCursor&) = delete;
   ResidentCursor& operator=(const ResidentCursor&) = delete;
@@ -51,7 +52,8 @@ class ResidentCursor final : public Cursor {
   bool Load(Need need);
   void LoadFollowing(Cursor* stored);
   bool PassTo(std::string_view key, Order::Position* last);
-  void PassToEnd(Order::Position last);
+  void PassToEnd(const Cursor& stored, Order::Position last);
+  bool CountSkip();
   Order::Position Bound(std::string_view key, size_t value_bytes, Order::Position next);
   void FindEntry();
   void Prefetch() const;
@@ -69,6 +71,8 @@ class ResidentCursor final : public Cursor {
   uint64_t version_ = 0;
   size_t steps_ = 0;
   size_t keys_to_load_;
+  const size_t skips_max_;
+  size_t skips_ = 0;
   std::unique_ptr<Cursor> large_;  // has the value, if that is too large for memory
   Status status_;
 };

@@ -121,15 +121,16 @@ void ResidentStore::PrefetchRow(uint64_t hint) const {
   entries_->table().PrefetchEntry(hint);
 }
 
-std::unique_ptr<Cursor> ResidentStore::Scan(Table table, std::string_view prefix,
-                                            std::string_view from) const {
+std::unique_ptr<Cursor> ResidentStore::ScanPart(Table table, std::string_view prefix, std::string_view from,
+                                                size_t skips_max) const {
   if (table == Table::kSlots) WriteStates(prefix);
   if (!IsResident(table)) return disk_->Scan(table, prefix, from);
   if (!failure_.ok()) return std::make_unique<FailedCursor>(failure_);
   CatchUpOn(table);
   if (prefix.size() >= kSlotPrefixBytes) {
     const resident::ResidentCursor::Source source{entries_.get(), disk_.get(), &limits_, progress_.get()};
-    return std::make_unique<resident::ResidentCursor>(source, table, prefix, std::max(prefix, from));
+    return std::make_unique<resident::ResidentCursor>(source, table, prefix, std::max(prefix, from),
+                                                      skips_max);
   }
   checkpointer_->WriteAllSlots({.table = table});
   return disk_->Scan(table, prefix, from);

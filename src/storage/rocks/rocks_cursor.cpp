@@ -23,16 +23,18 @@ RocksCursor::RocksCursor(std::shared_ptr<RocksInstance> instance, Table table, s
       prefix_(prefix),
       end_(PrefixEnd(prefix)),
       end_slice_(end_),
-      snapshot_(snapshot) {
-  Open(deleted_ranges_ == nullptr ? skips_max : DeletedRanges::kWorthNoting);
+      snapshot_(snapshot),
+      skips_max_(std::max(skips_max, DeletedRanges::kWorthNoting)) {
+  const uint64_t skips_before_failing = deleted_ranges == nullptr ? skips_max : kAllSkips;
+  Open(deleted_ranges_ != nullptr ? DeletedRanges::kWorthNoting : skips_before_failing);
   Seek(start);
 }
 
-// The iterator gives up if it would have to pass more than skips_max deleted entries in a row. 0: no limit.
+// The iterator gives up if it would have to pass more than skips_max deleted entries in a row.
 void RocksCursor::Open(uint64_t skips_max) {
   rocksdb::ReadOptions options;
   options.snapshot = snapshot_;
-  options.max_skippable_internal_keys = skips_max;
+  options.max_skippable_internal_keys = skips_max == kAllSkips ? 0 : skips_max;
   if (!end_.empty()) options.iterate_upper_bound = &end_slice_;
   options.table_filter = FilterByGaps(prefix_);
   const bool is_wide = prefix_.size() < kFilterPrefixBytes;
@@ -47,18 +49,32 @@ void RocksCursor::Open(uint64_t skips_max) {
 }
 
 // Moves the iterator to the first entry at or after `from`, and notes a long gap on the way. Returns false if
-// the iterator has given up. It is then replaced by one that never does.
+// the iterator has given up. It is then replaced by one that skips more.
 template <typename Move>
 bool RocksCursor::TryMove(std::string_view from, const Move& move) {
   std::optional<SkipCount> skipped;
   if (counts_) skipped.emplace();
   move();
   if (HasMetGap()) {
-    counts_ = true;
-    Open(0);
+    if (counts_ && TryStop(from)) return true;
+    // A guard vouches only for the way to a row, or to the end.
+    Open(std::exchange(counts_, true) || iterator_.is_guarded() ? kAllSkips : skips_max_);
     return false;
   }
-  if (iterator_.hidden_rows() + (skipped ? skipped->Get() : 0) >= DeletedRanges::kWorthNoting) NoteGap(from);
+  const uint64_t skips = iterator_.hidden_rows() + (skipped ? skipped->Get() : 0);
+  if (skips >= DeletedRanges::kWorthNoting) NoteGap(from);
+  skips_ += skips;
+  return true;
+}
+
+// Stops where the iterator has given up. Returns false if that is no progress: it has passed only old
+// versions of one key.
+bool RocksCursor::TryStop(std::string_view from) {
+  std::string reached = iterator_.KeyReached();
+  if (reached <= from || iterator_.is_guarded()) return false;
+  deleted_ranges_->Note(table_, from, reached);
+  stop_ = std::move(reached);
+  at_end_ = true;
   return true;
 }
 
@@ -70,15 +86,19 @@ void RocksCursor::Seek(std::string_view from) {
     at_end_ = begin.empty() || (!end_.empty() && begin >= end_);
     if (at_end_) return;
   }
-  const auto seek = [&] { iterator_.Seek(ToSlice(begin)); };
-  if (!TryMove(begin, seek)) TryMove(begin, seek);
+  while (!TryMove(begin, [&] { iterator_.Seek(ToSlice(begin)); })) continue;
 }
 
 void RocksCursor::Next() {
   if (deleted_ranges_ == nullptr) return iterator_.Next();
   position_.assign(key());
   position_.push_back('\0');
-  if (ShouldSeek() || !TryMove(position_, [&] { iterator_.Next(); })) Seek(position_);
+  if (skips_ >= skips_max_) {
+    stop_ = position_;
+    at_end_ = true;
+  } else if (ShouldSeek() || !TryMove(position_, [&] { iterator_.Next(); })) {
+    Seek(position_);
+  }
 }
 
 // If a collection was deleted and filled again, a known range follows each key, but has few deleted entries.
@@ -89,7 +109,7 @@ bool RocksCursor::ShouldSeek() {
   return end != nullptr && (counts_ || !iterator_.IsNear(ToSlice(*end), DeletedRanges::kWorthNoting));
 }
 
-// Whether the iterator has given up because it would have had to skip more than kWorthNoting deleted entries.
+// Whether the iterator has given up because it would have had to skip too many deleted entries.
 bool RocksCursor::HasMetGap() const {
   return !iterator_.Valid() && iterator_.status().IsIncomplete();
 }
@@ -111,6 +131,7 @@ std::string_view RocksCursor::value() const {
   return ToView(iterator_.value());
 }
 Status RocksCursor::status() const {
+  if (stop_) return Status::Ok();
   const rocksdb::Status status = iterator_.status();
   if (!status.ok()) instance_->NoteRead(status);
   return FromRead(status, "walk");

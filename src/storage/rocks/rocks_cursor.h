@@ -17,14 +17,15 @@ namespace orrery::storage {
 /// Iterates over committed entries.
 ///   - snapshot: if null, the cursor shows what is committed when it is created.
 ///   - deleted_ranges: the cursor skips these ranges, and adds new ones that it finds. If null, it passes all
-///     deleted entries one by one, and fails after skips_max in a row (0: never). Must outlive the cursor.
+///     deleted entries one by one. Must outlive the cursor.
+///   - skips_max: see RowStore::ScanPart. Without deleted_ranges, the cursor fails after skips_max in a row.
 ///   - progress: may be null. Must outlive the cursor.
 class RocksCursor final : public Cursor {
  public:
   /// REQUIRES: start >= prefix.
   RocksCursor(std::shared_ptr<RocksInstance> instance, Table table, std::string_view prefix,
               std::string_view start, const rocksdb::Snapshot* snapshot, DeletedRanges* deleted_ranges,
-              ScanProgress* progress, uint64_t skips_max = 0);
+              ScanProgress* progress, uint64_t skips_max = kAllSkips);
 
   bool Valid() const override;
   void Next() override;
@@ -37,6 +38,7 @@ class RocksCursor final : public Cursor {
   void Seek(std::string_view from);
   template <typename Move>
   bool TryMove(std::string_view from, const Move& move);
+  bool TryStop(std::string_view from);
   bool ShouldSeek();
   bool HasMetGap() const;
   void NoteGap(std::string_view from);
@@ -49,11 +51,13 @@ class RocksCursor final : public Cursor {
   const std::string end_;
   const rocksdb::Slice end_slice_;  // RocksDB keeps its address
   const rocksdb::Snapshot* const snapshot_;
+  const uint64_t skips_max_;
+  uint64_t skips_ = 0;  // that it has counted
   GuardedIterator iterator_;
   /// Whether each step counts the deleted entries that it passes. This is not needed before the first long
   /// range: RocksDB itself reports that one, at no cost.
   bool counts_ = false;
-  bool at_end_ = false;   // a deleted range covers the rest
+  bool at_end_ = false;   // it has stopped, or a deleted range covers the rest
   std::string position_;  // the first possible key after the last one
 };
 

@@ -87,9 +87,9 @@ void RocksRowStore::ForgetLastRead() const {
 }
 
 std::unique_ptr<Cursor> RocksRowStore::ScanCommitted(Table table, std::string_view prefix,
-                                                     std::string_view start) const {
+                                                     std::string_view start, size_t skips_max) const {
   return std::make_unique<RocksCursor>(instance_, table, prefix, start, nullptr, &deleted_ranges_,
-                                       &scan_progress_);
+                                       &scan_progress_, skips_max);
 }
 
 std::unique_ptr<Snapshot> RocksRowStore::SnapshotCommitted() const {

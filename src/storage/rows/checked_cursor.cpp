@@ -40,18 +40,19 @@ uint64_t CheckedCursor::VisitRun(std::string_view end, const Visitor& visit) {
 
 Status CheckedCursor::status() const {
   Status read = rows_ != nullptr ? rows_->status() : Status::Ok();
-  return expected_ && read.ok() && !Valid() ? CheckWalk(seen_, *expected_) : read;
+  return expected_ && read.ok() && !Valid() && !stop() ? CheckWalk(seen_, *expected_) : read;
 }
 
 std::unique_ptr<CheckedCursor> ScanRows(const RowStore& store, const RowObserver* observer, SlotId slot,
-                                        std::string_view prefix, std::string_view start) {
+                                        std::string_view prefix, std::string_view start, size_t skips_max) {
   if (observer == nullptr)
-    return std::make_unique<CheckedCursor>(store.Scan(Table::kRows, prefix, start), std::nullopt);
+    return std::make_unique<CheckedCursor>(store.ScanPart(Table::kRows, prefix, start, skips_max),
+                                           std::nullopt);
   const auto expected =
       observer->RowsOfWalk(slot, prefix.substr(kSlotPrefixBytes), start.substr(prefix.size()), store);
   if (!expected.ok())
     return std::make_unique<CheckedCursor>(std::make_unique<FailedCursor>(expected.status()), std::nullopt);
-  return std::make_unique<CheckedCursor>(store.Scan(Table::kRows, prefix, start), *expected);
+  return std::make_unique<CheckedCursor>(store.ScanPart(Table::kRows, prefix, start, skips_max), *expected);
 }
 
 }  // namespace orrery::storage

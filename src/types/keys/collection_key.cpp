@@ -62,10 +62,12 @@ bool CollectionKey::ShowsJustStoredRows() const {
 // The element `steps` places after this point in the hash order, wrapping around once. REQUIRES: there are
 // enough elements.
 std::string CollectionKey::ElementAfter(uint64_t order, uint64_t steps) const {
+  constexpr size_t kSkipsWithoutBreakMax = 1024;
   if (ShowsJustStoredRows()) {
     const storage::SlotRowKey from(transaction().context().slot, elements_prefix_, ElementOrderBytes(order));
     const std::string_view prefix = from.view().substr(0, from.view().size() - kElementOrderBytes);
-    const auto cursor = transaction().store_before().Scan(storage::Table::kRows, prefix, from.view());
+    const auto cursor = transaction().store_before().ScanPart(storage::Table::kRows, prefix, from.view(),
+                                                              kSkipsWithoutBreakMax);
     cursor->Skip(steps);
     if (cursor->Valid()) return std::string(ElementOf(tag(), cursor->key().substr(prefix.size())));
   }

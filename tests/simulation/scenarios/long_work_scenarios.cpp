@@ -513,6 +513,22 @@ TEST(KeyWalkScenario, FewLargeStringsMakeItPause) {
   EXPECT_GT(Times("command paused"), paused);
 }
 
+TEST(KeyWalkScenario, FewRowsAmongManyDeletedOnesMakeItPause) {
+  Options options = Scenario::Sizes();
+  options.shard.rows_between_breaks = 20;
+  Scenario s(options);
+  s.RunFor(kNoticedUs);
+  EXPECT_EQ(s.Await(s.Send(s.home(0), WithMembers("SADD", s.Key('m'), 1500))), ":1500\r\n");
+  s.Settle();
+  s.cluster().node(s.home(0)).StoreOf(s.slot()).ForgetCachedRows();
+  EXPECT_EQ(s.Await(s.Send(s.home(0), WithMembers("SREM", s.Key('m'), 1497))), ":1497\r\n");
+  const uint64_t paused = Times("command paused");
+  const std::string members = s.Await(s.Send(s.home(0), {"SMEMBERS", s.Key('m')}));
+  EXPECT_TRUE(members.starts_with("*3\r\n"));
+  for (const char* member : {"1497", "1498", "1499"}) EXPECT_NE(members.find(member), std::string::npos);
+  EXPECT_GT(Times("command paused"), paused);
+}
+
 TEST(SparseStringScenario, SourceInAnotherSlotMakesACommandPause) {
   Options options = Scenario::Sizes();
   options.slots = 2;

@@ -29,6 +29,11 @@ void GuardedIterator::Next() {
   FollowWithGuard();
 }
 
+std::string GuardedIterator::KeyReached() const {
+  std::string key;
+  return iterator_->GetProperty("rocksdb.iterator.internal-key", &key).ok() ? key : std::string();
+}
+
 bool GuardedIterator::IsNear(const rocksdb::Slice& end, uint64_t rows_max) {
   for (uint64_t steps = 0; guard_->Valid() && guard_->key().compare(end) < 0; ++steps) {
     if (steps > rows_max) return false;
