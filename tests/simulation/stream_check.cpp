@@ -31,6 +31,12 @@ bool HasId(const std::vector<std::string>& ids, StreamId id) {
   return std::find(ids.begin(), ids.end(), id.ToText()) != ids.end();
 }
 
+// If the read of another stream has ended with UNKNOWN, so does the XREADGROUP. The entries stay pending.
+bool PassesOnAnUnknown(const Call& call) {
+  const bool has_several_streams = *(call.args.end() - 3) != "STREAMS";
+  return has_several_streams && call.reply->starts_with("-UNKNOWN");
+}
+
 // An event that changed the stream.
 struct StreamStep {
   const Operation* operation = nullptr;
@@ -133,7 +139,7 @@ class StreamAudit {
     } else if (args.back() == ">") {
       entries_[id].deliveries.push_back(step);
       const auto& reply = step.operation->caller->reply;
-      if (step.operation->acknowledged() && reply)
+      if (step.operation->acknowledged() && reply && !PassesOnAnUnknown(*step.operation->caller))
         Expect(HasId(IdsInReadReply(*reply, key_), id), id, "is missing from the reply that delivered it");
     }
   }
