@@ -120,6 +120,23 @@ TEST_F(JournalCleanerTest, OneNeededRecordKeepsItsFileAndAllLaterOnes) {
   EXPECT_TRUE(AwaitFileCount(0));
 }
 
+TEST_F(JournalCleanerTest, DeletionsOfManySmallRecordsStartNoCompaction) {
+  constexpr uint64_t kDeleted = 50'000;
+  Log(0, kDeleted, kDeleted + kRecordsPerFile);
+  ASSERT_TRUE(instance_->Flush().ok());
+  DeleteBefore(0, kDeleted);
+  ASSERT_TRUE(instance_->Flush().ok());
+  using Properties = rocksdb::DB::Properties;
+  for (const std::string& stage : {Properties::kCompactionPending, Properties::kNumRunningCompactions}) {
+    uint64_t count = 0;
+    ASSERT_TRUE(instance_->db().GetIntProperty(journal(), stage, &count));
+    EXPECT_EQ(count, 0U) << stage;
+  }
+  rocksdb::ColumnFamilyMetaData family;
+  instance_->db().GetColumnFamilyMetaData(journal(), &family);
+  EXPECT_EQ(family.levels.front().files.size(), 2U);
+}
+
 TEST_F(JournalCleanerTest, GoesOnAfterAnOrdinaryCompaction) {
   for (int i = 0; i < 2; ++i) AddFile();
   ASSERT_TRUE(instance_->db().CompactRange({}, journal(), nullptr, nullptr).ok());

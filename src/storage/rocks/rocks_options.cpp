@@ -138,10 +138,13 @@ std::unordered_map<std::string, std::string> SizeOptions(const StepSizes& sizes,
   // A stalled write stalls a whole loop, including its heartbeats. It is better to let reads become slower
   // first, as far as the room allows.
   const uint64_t slowing_files = std::min<uint64_t>(flushes * (table == Table::kRows ? 2 : 4), 24);
+  // Only the number of files counts for the journal. RocksDB adds two average records to a file's size for
+  // each deletion, and records differ a thousandfold.
+  const uint64_t first_level_bytes = table == Table::kJournal ? uint64_t{1} << 40 : sizes.first_level_bytes;
   return {{"write_buffer_size", to_string(memtable_bytes)},
           {"arena_block_size", to_string(std::min<uint64_t>(memtable_bytes / 8, kMegabyte))},
           {"target_file_size_base", to_string(sizes.file_bytes)},
-          {"max_bytes_for_level_base", to_string(sizes.first_level_bytes)},
+          {"max_bytes_for_level_base", to_string(first_level_bytes)},
           {"max_compaction_bytes", to_string(sizes.compaction_bytes)},
           {"soft_pending_compaction_bytes_limit", to_string(sizes.backlog_bytes)},
           {"level0_file_num_compaction_trigger", to_string(compacted_files)},

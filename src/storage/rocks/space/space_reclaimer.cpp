@@ -190,9 +190,11 @@ SpaceReclaimer::Threshold SpaceReclaimer::ChooseThreshold(Table table, uint64_t 
   constexpr Threshold kShortOfRoom{32, uint64_t{256} << 10};
   constexpr Threshold kQuiet{8, uint64_t{1} << 20};
   constexpr Threshold kBusy{2, uint64_t{1} << 30};
+  constexpr Threshold kIdleJournal{kBusy.stored_per_dead, kQuiet.dead_bytes_min};
   if (hooks_.is_short_of_room()) return kShortOfRoom;
-  // Every write ends as a deleted record of the journal, so even a trickle would cause flush after flush.
-  if (table == Table::kJournal && entries > 0) return kBusy;
+  // Every write ends as a deleted record of the journal, so even a trickle would cause flush after flush. In
+  // a pause between writes, most records are still needed, but not for long.
+  if (table == Table::kJournal) return entries > 0 ? kBusy : kIdleJournal;
   return entries * 1000 <= kQuietEntriesPerSecond * static_cast<uint64_t>(interval_.count()) ? kQuiet : kBusy;
 }
 
