@@ -260,6 +260,26 @@ TEST_P(RowStoreContract, WalkInPartsStopsAmongDeletedKeys) {
   }
 }
 
+// RocksDB's walks need a guard once it has a range deletion.
+TEST_P(RowStoreContract, WalkInPartsFindsAllKeysBesideADeletedRange) {
+  Rows rows, left;
+  for (uint64_t i = 0; i < 15'000; ++i) rows.emplace_back(NumberedKey(i), "value");
+  PutCommitted(rows);
+  for (size_t i = 0; i < rows.size(); ++i) {
+    if (i % 3'000 == 0 || (i > 12'000 && i % 50 == 0)) {
+      left.push_back(rows[i]);
+    } else {
+      store().Delete(Table::kRows, rows[i].first);
+    }
+  }
+  for (auto& [key, value] : rows) key.insert(0, "other ");
+  PutCommitted(rows);
+  store().DeletePrefix(Table::kRows, "other ");
+  ASSERT_TRUE(store().Commit(Durability::kMemory).ok());
+  EXPECT_EQ(ReadInParts(store(), Table::kRows, "row", 100), left);
+  EXPECT_EQ(ReadInParts(store(), Table::kRows, "other ", 100), Rows());
+}
+
 // Snapshots
 
 TEST_P(RowStoreContract, SnapshotStaysAsItWas) {

@@ -38,9 +38,14 @@ bool MakesRoom(const Request& request) {
          IsInternalRequest(InternalRequest::kEvict, request);
 }
 
-// A few hundred strings may have many megabytes, and a few rows may lie among millions of deleted ones.
-bool MayWalkFar(const SlotReplica& replica, const Request& request, const CommandExecutor& executor) {
-  if (replica.collection_rows() > 0 && !executor.IsFast(request)) return true;
+// On the disk, a few elements may lie among millions of deleted ones. A count may ask for a million draws
+// from them. And a few hundred strings may have many megabytes.
+bool MayTakeLongWithFewRows(const ShardContext& context, const SlotReplica& replica, const Request& request) {
+  if (replica.collection_rows() > 0) {
+    const bool may_have_count = request.args.size() > 2;
+    if (context.store->MayLack(request.slot) || (may_have_count && !context.executor->IsFast(request)))
+      return true;
+  }
   if (request.args.size() < 2) return false;
   const bool walks_keys = IsInternalRequest(InternalRequest::kScan, request) ||
                           IsInternalRequest(InternalRequest::kExport, request);
@@ -175,7 +180,7 @@ bool RequestRunner::MayTakeLong(const CoordinatedSlot& slot, const Request& requ
   const bool has_much_data = replica.has_large_values() || replica.row_count() + bytes / kRowBytesMin >=
                                                                context_.options.rows_between_breaks;
   const bool is_batch = request.args.size() > 1 && IsInternalRequest(InternalRequest::kBatch, request);
-  if (!has_much_data && !is_batch && !MayWalkFar(replica, request, *context_.executor) &&
+  if (!has_much_data && !is_batch && !MayTakeLongWithFewRows(context_, replica, request) &&
       (!BringsChunkedValue(request) || ORRERY_MUTATION("attached-zeros-take-no-breaks")))
     return false;
   if (!slot.participants.we_are_home) return false;

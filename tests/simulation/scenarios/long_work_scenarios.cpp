@@ -513,7 +513,8 @@ TEST(KeyWalkScenario, FewLargeStringsMakeItPause) {
   EXPECT_GT(Times("command paused"), paused);
 }
 
-TEST(KeyWalkScenario, FewRowsAmongManyDeletedOnesMakeItPause) {
+// The set is not in memory, and has lost all members but 1497, 1498 and 1499. The command must pause.
+std::string ReplyAmongDeletedRows(std::vector<std::string> command) {
   Options options = Scenario::Sizes();
   options.shard.rows_between_breaks = 20;
   Scenario s(options);
@@ -523,9 +524,33 @@ TEST(KeyWalkScenario, FewRowsAmongManyDeletedOnesMakeItPause) {
   s.cluster().node(s.home(0)).StoreOf(s.slot()).ForgetCachedRows();
   EXPECT_EQ(s.Await(s.Send(s.home(0), WithMembers("SREM", s.Key('m'), 1497))), ":1497\r\n");
   const uint64_t paused = Times("command paused");
-  const std::string members = s.Await(s.Send(s.home(0), {"SMEMBERS", s.Key('m')}));
-  EXPECT_TRUE(members.starts_with("*3\r\n"));
-  for (const char* member : {"1497", "1498", "1499"}) EXPECT_NE(members.find(member), std::string::npos);
+  command.insert(command.begin() + 1, s.Key('m'));
+  std::string reply = s.Await(s.Send(s.home(0), command));
+  EXPECT_GT(Times("command paused"), paused);
+  return reply;
+}
+
+TEST(KeyWalkScenario, FewRowsAmongManyDeletedOnesMakeItPause) {
+  for (const std::string& members :
+       {ReplyAmongDeletedRows({"SMEMBERS"}), ReplyAmongDeletedRows({"SPOP", "3"})}) {
+    EXPECT_TRUE(members.starts_with("*3\r\n"));
+    for (const char* member : {"1497", "1498", "1499"}) EXPECT_NE(members.find(member), std::string::npos);
+  }
+}
+
+TEST(KeyWalkScenario, FastCommandAmongManyDeletedRowsPauses) {
+  EXPECT_TRUE(ReplyAmongDeletedRows({"SPOP"}).starts_with("$4\r\n149"));
+}
+
+TEST(KeyWalkScenario, ManyDrawsFromFewRowsMakeItPause) {
+  Options options = Scenario::Sizes();
+  options.shard.rows_between_breaks = 200;
+  Scenario s(options);
+  s.RunFor(kNoticedUs);
+  EXPECT_EQ(s.Await(s.Send(s.home(0), WithMembers("SADD", s.Key('m'), 2))), ":2\r\n");
+  ASSERT_FALSE(s.cluster().node(s.home(0)).StoreOf(s.slot()).MayLack(s.slot()));
+  const uint64_t paused = Times("command paused");
+  EXPECT_TRUE(s.Await(s.Send(s.home(0), {"SRANDMEMBER", s.Key('m'), "-1000"})).starts_with("*1000\r\n"));
   EXPECT_GT(Times("command paused"), paused);
 }
 
