@@ -33,7 +33,7 @@ PackedStrings::PackedStrings(const PackedStrings& other) {
 PackedStrings::PackedStrings(const PackedStrings& other, size_t capacity)
     : words_(std::make_unique_for_overwrite<size_t[]>(capacity)), capacity_(capacity) {
   if (other.borrowed_ != nullptr) {
-    for (const std::string_view text : other.borrowed_->strings) AppendReserved(text);
+    FillWith(other.borrowed_->strings);
     return;
   }
   size_ = other.size_;
@@ -52,14 +52,20 @@ void PackedStrings::Assign(std::span<const std::string_view> strings, const Shar
   }
   Clear();
   Reserve(strings.size(), TotalBytes(strings));
-  for (const std::string_view text : strings) AppendReserved(text);
+  FillWith(strings);
+}
+
+// REQUIRES: the list is empty, and has room.
+void PackedStrings::FillWith(std::span<const std::string_view> strings) {
+  size_t start = 0;
+  for (const std::string_view text : strings) start = AppendAt(start, text);
 }
 
 void PackedStrings::GrowAndAppend(std::string_view text) {
   const size_t needed = WordsFor(size_ + 1, bytes() + text.size());
   // The text may point into the old memory.
   PackedStrings larger(*this, std::max(needed, 2 * capacity_));
-  larger.AppendReserved(text);
+  larger.AppendAt(larger.bytes(), text);
   Swap(larger);
 }
 

@@ -50,15 +50,17 @@ inline std::string_view SkimCell(CellKind kind, Decoder* in, Place* place) {
   return payload;
 }
 
-template <CellKind kKind>
-std::optional<std::string_view> SolePayload(std::string_view bytes, Place* place) {
+inline bool ReadSoleCell(CellKind kind, std::string_view bytes, std::string_view* payload, Place* place) {
   Decoder in(bytes);
-  if (in.GetU8() != 1) return std::nullopt;
-  Place found;
-  const std::string_view payload = SkimCell(kKind, &in, &found);
-  if (!in.done()) return std::nullopt;
-  if (place != nullptr) *place = found;
-  return payload;
+  if (in.GetU8() != 1) return false;
+  *payload = SkimCell(kind, &in, place);
+  return in.done();
+}
+
+inline std::optional<std::string_view> SolePayload(CellKind kind, std::string_view bytes) {
+  std::string_view payload;
+  Place unused;
+  return ReadSoleCell(kind, bytes, &payload, &unused) ? std::optional(payload) : std::nullopt;
 }
 
 }  // namespace
@@ -190,12 +192,16 @@ void EncodeRow(const Row& row, std::string* bytes) {
   for (const Cell& cell : row.cells) EncodeCell(cell, &out);
 }
 
-std::optional<std::string_view> SoleValue(std::string_view bytes, Place* place) {
-  return SolePayload<CellKind::kValue>(bytes, place);
+std::optional<std::string_view> SoleValue(std::string_view bytes) {
+  return SolePayload(CellKind::kValue, bytes);
+}
+
+bool ReadSoleValue(std::string_view bytes, std::string_view* value, Place* place) {
+  return ReadSoleCell(CellKind::kValue, bytes, value, place);
 }
 
 std::optional<std::string_view> SoleChunk(std::string_view bytes) {
-  return SolePayload<CellKind::kChunk>(bytes, nullptr);
+  return SolePayload(CellKind::kChunk, bytes);
 }
 
 std::optional<ExpiringValue> SoleExpiringValue(std::string_view bytes) {

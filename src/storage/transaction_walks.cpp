@@ -112,14 +112,13 @@ void Transaction::ScanShown(std::string_view prefix, std::string_view from, cons
                             Sieve* sieve) {
   Row decoded;
   const auto visit_row = [&](std::string_view row_key, const Row& row) {
-    return !row.HasValue() || visit(row_key, {std::nullopt, &row, row.FirstPlace()});
+    return !row.HasValue() || visit(row_key, {.row = &row, .place = row.FirstPlace()});
   };
   Walk(prefix, from, visit_row, [&](std::string_view row_key, std::string_view bytes) {
     if (sieve != nullptr && sieve->rows_left > 0 && causality::HasOtherSoleValue(bytes, sieve->value))
       return --sieve->rows_left, true;
     ShownRow sole;
-    sole.value = causality::SoleValue(bytes, &sole.place);
-    if (sole.value) return visit(row_key, sole);
+    if (causality::ReadSoleValue(bytes, &sole.value, &sole.place)) return visit(row_key, sole);
     return !Decode(bytes, &decoded) || visit_row(row_key, decoded);
   });
 }

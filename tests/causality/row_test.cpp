@@ -38,7 +38,10 @@ TEST(RowTest, PlacesReadBackAndTheFirstCounts) {
   EXPECT_EQ(copy.FirstPlace(), increment.place);
   for (size_t n = 0; n < bytes.size(); ++n) EXPECT_FALSE(DecodeRow(bytes.substr(0, n), &copy)) << n;
   Place place;
-  EXPECT_EQ(SoleValue(EncodeRow(MakeRow({value})), &place), "payload");
+  const std::string encoded = EncodeRow(MakeRow({value}));
+  std::string_view payload;
+  ASSERT_TRUE(ReadSoleValue(encoded, &payload, &place));
+  EXPECT_EQ(payload, "payload");
   EXPECT_EQ(place, value.place);
   EXPECT_EQ(EncodeRow(MakeRow({value})).size(),
             EncodeRow(MakeRow({Value(D(1, 4), 9, "payload")})).size() + 2);

@@ -27,13 +27,12 @@ inline void AppendBigEndian(uint64_t value, size_t bytes, std::string* out) {
 
 /// The number in the first eight bytes. Missing bytes count as zero.
 inline uint64_t ReadBigEndian64(std::string_view bytes) {
-  char padded[sizeof(uint64_t)] = {};
-  const char* digits = bytes.data();
-  if (bytes.size() < sizeof(padded)) {
-    bytes.copy(padded, bytes.size());
-    digits = padded;
-  }
-  return __builtin_bswap64(LoadLittle<uint64_t>(digits));
+  if (bytes.size() >= sizeof(uint64_t)) return __builtin_bswap64(LoadLittle<uint64_t>(bytes.data()));
+  // A read from a padded copy would have to wait until that copy is in the cache.
+  uint64_t number = 0;
+  for (size_t i = 0; i < bytes.size(); ++i)
+    number |= uint64_t{static_cast<uint8_t>(bytes[i])} << (56 - 8 * i);
+  return number;
 }
 
 }  // namespace orrery

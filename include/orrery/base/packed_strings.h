@@ -50,7 +50,8 @@ class PackedStrings {
   /// of them. REQUIRES: they do not point into this list.
   void Assign(std::span<const std::string_view> strings, const SharedStringsPtr& shared = nullptr);
   void Append(std::string_view text) {
-    WordsFor(size_ + 1, bytes() + text.size()) <= capacity_ ? AppendReserved(text) : GrowAndAppend(text);
+    WordsFor(size_ + 1, bytes() + text.size()) <= capacity_ ? void(AppendAt(StartOf(size_), text))
+                                                            : GrowAndAppend(text);
   }
   void Reserve(size_t count, size_t total_bytes);
   /// Keeps the memory.
@@ -79,10 +80,12 @@ class PackedStrings {
   }
   char* chars() const { return reinterpret_cast<char*>(words_.get()); }
   size_t StartOf(size_t i) const { return i == 0 ? 0 : words_[capacity_ - i]; }
-  void AppendReserved(std::string_view text) {
-    const size_t start = StartOf(size_);
-    words_[capacity_ - ++size_] = start + text.copy(chars() + start, text.size());
+  /// Returns the start of the next string. To read it back would wait for the copy, which is in the same
+  /// cache line. REQUIRES: start is StartOf(size_), and there is room.
+  size_t AppendAt(size_t start, std::string_view text) {
+    return words_[capacity_ - ++size_] = start + text.copy(chars() + start, text.size());
   }
+  void FillWith(std::span<const std::string_view> strings);
   void GrowAndAppend(std::string_view text);
   void Swap(PackedStrings& other) noexcept {
     std::swap(words_, other.words_);

@@ -120,9 +120,12 @@ void EncodeRow(const Row& row, std::string* bytes);
 /// Reuses the memory of *row. Returns false if the bytes are malformed; *row is then unspecified.
 [[nodiscard]] bool DecodeRow(std::string_view bytes, Row* row);
 /// The payload of an encoded row, if its only cell is a plain value. Most rows are like this.
-/// Also sets *place, if that is given. Returns nullopt for all other rows: callers then use DecodeRow. This
-/// takes a fraction of DecodeRow's time, because it skips the dot and copies nothing.
-std::optional<std::string_view> SoleValue(std::string_view bytes, Place* place = nullptr);
+/// Returns nullopt for all other rows: callers then use DecodeRow. This takes a fraction of DecodeRow's time,
+/// because it skips the dot and copies nothing.
+std::optional<std::string_view> SoleValue(std::string_view bytes);
+/// The same for walks, in which copying the result would take much of the time. If it returns false, *value
+/// and *place are unspecified.
+[[nodiscard]] bool ReadSoleValue(std::string_view bytes, std::string_view* value, Place* place);
 /// True if the row has a SoleValue, and that is not `value`. This looks only at the two ends of the row, so
 /// false means that the row may or may not show the value.
 inline bool HasOtherSoleValue(std::string_view bytes, std::string_view value) {

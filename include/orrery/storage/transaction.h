@@ -214,9 +214,9 @@ class Transaction {
   /// Like Scan, but only for rows that show a value. Nearly all of them consist of a single value, and these
   /// are not decoded.
   struct ShownRow {
-    std::optional<std::string_view> value;  ///< for a row that consists of a single value
-    const causality::Row* row = nullptr;    ///< for all other rows
-    causality::Place place = {};            ///< the row's FirstPlace
+    const causality::Row* row = nullptr;  ///< null for a row that consists of a single value
+    std::string_view value = {};          ///< only for such a row
+    causality::Place place = {};          ///< the row's FirstPlace
   };
   using ShownVisitor = std::function<bool(std::string_view row_key, const ShownRow& shown)>;
   /// Lets a search pass most rows of other values without a visit.

@@ -48,7 +48,7 @@ inline constexpr uint64_t kOrderedIntegersMax = 512;
 /// is an integer. The result points into the row or into *scratch. REQUIRES: row.HasValue().
 std::string_view ShowValue(const causality::Row& row, std::string* scratch);
 inline std::string_view ShowValue(const storage::Transaction::ShownRow& shown, std::string* scratch) {
-  return shown.value ? *shown.value : ShowValue(*shown.row, scratch);
+  return shown.row == nullptr ? shown.value : ShowValue(*shown.row, scratch);
 }
 /// ShowValue as an integer; nullopt if it is not an integer.
 std::optional<int64_t> ShowInteger(const causality::Row& row);

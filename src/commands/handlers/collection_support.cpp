@@ -92,7 +92,8 @@ uint64_t VisitPage(const types::CollectionKey& key, const ScanOptions& options,
 // The result points into the row or into *scratch.
 std::string_view ValueOrScore(KeyType type, const ShownRow& row, std::string* scratch) {
   if (type != KeyType::kZset) return types::ShowValue(row, scratch);
-  return *scratch = DoubleToText(row.value ? types::ShowScore(*row.value) : types::ShowScore(*row.row));
+  return *scratch =
+             DoubleToText(row.row == nullptr ? types::ShowScore(row.value) : types::ShowScore(*row.row));
 }
 
 }  // namespace

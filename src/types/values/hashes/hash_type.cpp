@@ -1,6 +1,7 @@
 #include "orrery/types/hash_type.h"
 
 #include <algorithm>
+#include <tuple>
 #include <vector>
 
 #include "orrery/base/packed_strings.h"
@@ -13,14 +14,6 @@ namespace orrery::types {
 
 using causality::Row;
 using ShownRow = storage::Transaction::ShownRow;
-
-namespace {
-
-std::optional<uint64_t> DeadlineOfShown(const ShownRow& shown) {
-  return shown.value ? std::nullopt : DeadlineOf(*shown.row);
-}
-
-}  // namespace
 
 std::optional<std::string> HashKey::Get(std::string_view field) const {
   const Row* row = Find(field);
@@ -86,7 +79,7 @@ void HashKey::VisitFields(const FieldVisitor& visit, Order order) const {
     return VisitByPlace(visit, /*with_values=*/true);
   std::string scratch;
   VisitShown({}, [&](std::string_view name, const ShownRow& shown) {
-    visit({name, ShowValue(shown, &scratch), DeadlineOfShown(shown)});
+    visit({name, ShowValue(shown, &scratch), shown.row != nullptr ? DeadlineOf(*shown.row) : std::nullopt});
     return true;
   });
 }
@@ -99,9 +92,8 @@ void HashKey::VisitNames(const FieldVisitor& visit) const {
 void HashKey::VisitByPlace(const FieldVisitor& visit, bool with_values) const {
   struct Placed {
     causality::Place place;
-    size_t name_at;  // in `texts`; the value follows
+    size_t name_at = 0;  // in `texts`; the value follows
     std::optional<uint64_t> deadline_ms;
-    auto operator<=>(const Placed&) const = default;
   };
   constexpr size_t kUsualFieldBytes = 96;
   std::vector<Placed> fields;
@@ -110,12 +102,18 @@ void HashKey::VisitByPlace(const FieldVisitor& visit, bool with_values) const {
   texts.Reserve(2 * Count(), kUsualFieldBytes * Count());
   std::string scratch;
   VisitShown({}, [&](std::string_view name, const ShownRow& shown) {
-    fields.push_back({shown.place, texts.size(), DeadlineOfShown(shown)});
+    Placed& field = fields.emplace_back();
+    field.name_at = texts.size();
+    if (shown.row != nullptr) field.deadline_ms = DeadlineOf(*shown.row);
     texts.Append(name);
     texts.Append(with_values ? ShowValue(shown, &scratch) : std::string_view());
+    field.place = shown.place;  // last, or this read would wait for the walk's write
     return true;
   });
-  std::sort(fields.begin(), fields.end());
+  std::ranges::sort(fields, [](const Placed& a, const Placed& b) {
+    return std::tie(a.place.time, a.place.index, a.name_at) <
+           std::tie(b.place.time, b.place.index, b.name_at);
+  });
   for (const Placed& field : fields)
     visit({texts[field.name_at], texts[field.name_at + 1], field.deadline_ms});
 }

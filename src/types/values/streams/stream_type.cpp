@@ -91,7 +91,7 @@ void StreamKey::Ascend(StreamRange range, const Visitor& visit) const {
   const auto visit_row = [&](std::string_view key, const storage::Transaction::ShownRow& shown) {
     const StreamId id = IdOfRow(key);
     if (id > range.last) return false;
-    if (shown.value) return visit(id, *shown.value);
+    if (shown.row == nullptr) return visit(id, shown.value);
     const causality::Cell* newest = shown.row->NewestValue();
     return newest == nullptr || visit(id, newest->payload);
   };
