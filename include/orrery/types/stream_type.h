@@ -40,7 +40,7 @@ class StreamKey : public KeyView {
   /// O(1).
   uint64_t Length() const;
 
-  /// The entry's fields (see StreamEntry). Valid until the entry changes.
+  /// The entry's fields (see StreamEntry). Valid until the transaction's next read or change.
   std::optional<std::string_view> Find(StreamId id) const;
   bool Contains(StreamId id) const;
   /// These call visit for each entry until it returns false. visit must not change the key.

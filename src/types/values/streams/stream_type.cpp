@@ -77,7 +77,8 @@ uint64_t StreamKey::Length() const {
 // ---- reading entries ----
 
 std::optional<std::string_view> StreamKey::Find(StreamId id) const {
-  const causality::Cell* newest = transaction().GetIfAny(EntryKey(prefix_, id)).NewestValue();
+  const causality::Cell* newest =
+      transaction().Peek(EntryKey(prefix_, id), /*may_be_stored=*/true).NewestValue();
   if (newest == nullptr) return std::nullopt;
   return newest->payload;
 }
