@@ -1,11 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "orrery/causality/event.h"
 #include "orrery/storage/row_store.h"
@@ -41,7 +41,7 @@ class StoredEvent {
   /// These need the end to be reached.
   bool is_well_formed() const { return unstored_.done(); }
   /// The prefixes of the keys that the slices will change.
-  const std::vector<std::string>& key_prefixes() const { return key_prefixes_; }
+  const std::deque<std::string>& key_prefixes() const { return key_prefixes_; }
   /// What concerns more than these keys: commit records, on which pruning relies, and flushes.
   const causality::Event& urgent() const { return urgent_; }
 
@@ -70,7 +70,7 @@ class StoredEvent {
   const causality::EventPtr encoded_;
   storage::RowStore& store_;
   causality::Event urgent_;
-  std::vector<std::string> key_prefixes_;
+  std::deque<std::string> key_prefixes_;  // a vector would move them all in one step
   causality::EventReader unstored_;
   uint64_t pieces_ = 0;
   causality::EventReader done_;

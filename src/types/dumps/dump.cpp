@@ -31,9 +31,26 @@ uint64_t EarliestFieldDeadline(const DumpValue& value) {
   return earliest_ms;
 }
 
+// A body that outgrew its buffer would be copied in one step.
+std::string BufferForElements(const DumpValue& value, const AfterElement& after_element) {
+  constexpr size_t kFramingBytes = 16, kPendingEntryBytes = 48;
+  size_t bytes = 0;
+  const auto add = [&](std::string_view text) {
+    bytes += text.size() + kFramingBytes;
+    after_element();
+  };
+  for (const std::string& element : value.elements) add(element);
+  for (const ScoredMember& scored : value.scored) add(scored.member);
+  for (const StreamEntry& entry : value.stream.entries) add(entry.fields);
+  for (const auto& [name, group] : value.stream.groups) bytes += kPendingEntryBytes * group.pending.size();
+  std::string body;
+  body.reserve(bytes);
+  return body;
+}
+
 std::string WriteExpiringHash(const DumpValue& value, uint64_t earliest_ms,
                               const AfterElement& after_element) {
-  std::string body;
+  std::string body = BufferForElements(value, after_element);
   Encoder out(&body);
   PutForm(RdbForm::kExpiringHash, &out);
   out.PutU64(earliest_ms);
@@ -97,7 +114,7 @@ std::string WriteDump(const DumpValue& value, const AfterElement& after_element)
 std::string WriteDumpBody(const DumpValue& value, const AfterElement& after_element) {
   if (const uint64_t earliest_ms = EarliestFieldDeadline(value))
     return WriteExpiringHash(value, earliest_ms, after_element);
-  std::string body;
+  std::string body = BufferForElements(value, after_element);
   Encoder out(&body);
   if (value.type == KeyType::kString) {
     PutForm(RdbForm::kString, &out);

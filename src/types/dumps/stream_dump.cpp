@@ -107,7 +107,7 @@ void PutGroup(const StreamValue::Group& group, const AfterElement& after_element
     PutRdbString(name, out);
     out->PutU64(seen_ms);
     PutRdbLength(ids_by_owner[name].size() / StreamId::kBytes, out);
-    out->PutRaw(ids_by_owner[name]);
+    VisitInPieces(ids_by_owner[name], after_element, [out](std::string_view piece) { out->PutRaw(piece); });
   }
 }
 

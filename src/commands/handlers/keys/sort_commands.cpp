@@ -69,6 +69,7 @@ Texts Unsorted(CommandContext& context, const CollectionKey& key, const Window& 
   const types::RankRange range = reverse ? types::RankRange{count - window.end, count - window.begin}
                                          : types::RankRange{window.begin, window.end};
   Texts wanted;
+  wanted.reserve(range.size());
   if (key.own_type() == KeyType::kZset) {
     const ZsetKey zset(&context.transaction, context.db(), context.arg(1));
     for (auto& scored : zset.Slice(range, reverse)) wanted.push_back(std::move(scored.member));
@@ -145,6 +146,7 @@ Texts Sorted(const storage::Transaction& transaction, const SortArguments& sort,
   size_t calls = 0;
   std::stable_sort(order.begin(), order.end(), WithBreaks(transaction, &calls, is_before));
   Texts sorted;
+  sorted.reserve(window.end - window.begin);
   for (size_t i = window.begin; i < window.end; ++i, transaction.MayTakeBreak())
     sorted.push_back(std::move(elements[order[i]]));
   return sorted;
@@ -196,6 +198,7 @@ void ReplyResults(CommandContext& context, const SortArguments& sort, const Text
 // Replaces the destination, which may also be a source. Missing values become empty strings.
 void StoreResults(CommandContext& context, const SortArguments& sort, const Texts& chosen) {
   Texts values;
+  values.reserve(chosen.size());
   ForEachResult(context, sort, chosen, [&](const std::optional<std::string>& value) {
     values.push_back(value.value_or(std::string()));
   });

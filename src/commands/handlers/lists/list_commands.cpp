@@ -22,7 +22,9 @@ void Push(CommandContext& context) {
   if (!IsList(context, key)) return;
   if (kAbsent == Absent::kStaysAbsent && key.empty()) return context.reply.Integer(0);
   std::vector<std::string_view> values;
-  for (size_t i = 2; i < context.argc(); ++i) values.push_back(context.arg(i));
+  values.reserve(context.argc() - 2);
+  for (size_t i = 2; i < context.argc(); ++i, context.transaction.MayTakeBreak())
+    values.push_back(context.arg(i));
   PushElements(&key, kEnd, values);
   context.reply.Integer(static_cast<int64_t>(key.Count()));
 }

@@ -161,7 +161,10 @@ void LPos(CommandContext& context) {
   const std::vector<uint64_t> found = Matches(key, context.arg(2), options);
   if (options.count) {
     context.reply.Array(found.size());
-    for (const uint64_t rank : found) context.reply.Integer(static_cast<int64_t>(rank));
+    for (const uint64_t rank : found) {
+      context.reply.Integer(static_cast<int64_t>(rank));
+      context.transaction.MayTakeBreak();
+    }
     return;
   }
   found.empty() ? context.reply.Null() : context.reply.Integer(static_cast<int64_t>(found.front()));

@@ -43,6 +43,7 @@ void PopFirstZset(CommandContext& context, size_t first_key, size_t end_key, con
       context.reply.Array(2);
       context.reply.BulkString(member);
       context.reply.Double(score);
+      context.transaction.MayTakeBreakAfter(member.size());
     }
     return;
   }

@@ -198,7 +198,10 @@ class Claimer {
  private:
   void ReplyIds(const std::vector<StreamId>& ids) const {
     context_.reply.Array(ids.size());
-    for (const StreamId id : ids) context_.reply.BulkString(id.ToText());
+    for (const StreamId id : ids) {
+      context_.reply.BulkString(id.ToText());
+      context_.transaction.MayTakeBreak();
+    }
   }
 
   CommandContext& context_;

@@ -4,12 +4,14 @@
 #include "commands/handlers/streams/stream_read_commands.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 #include <vector>
 
 #include "commands/handlers/streams/stream_support.h"
 #include "commands/table/command_families.h"
 #include "commands/table/stream_read_arguments.h"
+#include "orrery/types/row_order.h"
 
 namespace orrery::commands {
 namespace {
@@ -95,7 +97,8 @@ struct OneStreamRead {
         idle.emplace_back(pending.delivered_ms, pending.id);
       return true;
     });
-    std::ranges::sort(idle);
+    size_t calls = 0;
+    std::sort(idle.begin(), idle.end(), types::WithBreaks(context.transaction, &calls, std::less()));
     return idle;
   }
 

@@ -135,6 +135,8 @@ std::vector<std::string> ListKey::Pop(End end, uint64_t count) {
     Erase(*position);
     return values;
   }
+  positions.reserve(count);
+  values.reserve(count);
   const bool tail = end == End::kTail;
   VisitPlaces({tail ? RankRange{size - count, size} : RankRange{0, count}, tail},
               [&](uint64_t, std::string_view position, std::string_view value) {
@@ -192,6 +194,7 @@ void ListKey::Trim(const RankRange& kept) {
     VisitPlaces({kept}, gather);
     if (TryKeepOnly(std::exchange(positions, {}))) return;
   }
+  positions.reserve(count - kept.size());
   VisitPlaces({.range = {0, kept.begin}}, gather);
   VisitPlaces({.range = {kept.end, count}}, gather);
   EraseAll(positions);

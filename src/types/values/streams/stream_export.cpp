@@ -11,6 +11,7 @@ namespace orrery::types {
 StreamValue StreamKey::Export() {
   StreamValue value;
   value.state = State();
+  if (const uint64_t length = Length(); transaction().status().ok()) value.entries.reserve(length);
   Ascend({}, [&](StreamId id, std::string_view fields) {
     value.entries.push_back({id, std::string(fields)});
     value.state.last_id = std::max(value.state.last_id, id);
@@ -25,6 +26,7 @@ StreamValue StreamKey::Export() {
     StreamValue::Group& copy = value.groups[name];
     copy.position = group.cursor().PositionForCopy();
     copy.consumers = group.Consumers();
+    copy.pending.reserve(group.PendingCount());
     group.VisitPending({}, [&](const PendingEntry& pending) {
       copy.consumers.try_emplace(pending.consumer, pending.delivered_ms);
       copy.pending.push_back(pending);
