@@ -59,6 +59,22 @@ TEST(StreamRowsTest, OnlyEntriesAndGroupsConcernBlockedRequests) {
   EXPECT_EQ(index.AudienceOf(WithId(GroupPrefix(stream, StreamPart::kPending, "g"), {5, 7})).kind, kNobody);
 }
 
+// Regression: the count wrapped around, and the export asked for room for that many entries.
+TEST_F(StreamTypeTest, PendingEntriesAreNotCountedWithoutTheirIndex) {
+  RunEverywhere(AddAndDeliver("12"));
+  ASSERT_TRUE(a_.store().Commit(storage::Durability::kDisk).ok());
+  const std::string stream = storage::TagPrefix(0, "s", storage::RowTag::kStream);
+  const std::string of_ann = GroupPrefix(stream, StreamPart::kPending, "g") + "ann";
+  a_.database().CorruptValue(storage::Table::kIndex, storage::WithSlot(a_.slot(), of_ann));
+  a_.Run([](storage::Transaction& transaction) {
+    StreamKey key(&transaction, 0, "s");
+    ConsumerGroup group(&key, "g");
+    EXPECT_TRUE(group.Acknowledge({1, 0}));
+    EXPECT_EQ(group.PendingCount(), 0U);
+  });
+  EXPECT_TRUE(a_.has_found_damage());
+}
+
 TEST_F(StreamTypeTest, LateEntriesAreDeliveredOnceByEitherCoordinator) {
   RunApart(AddAndDeliver("26"), Add("1357"));
   Run(a_, [](StreamKey& key) { EXPECT_EQ(GroupCursor(&key, "g").Lag(), 4U); });

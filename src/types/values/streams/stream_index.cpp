@@ -228,6 +228,7 @@ void VisitPendingCounts(storage::Transaction* transaction, std::string_view pend
   auto owners = OwnChanges(transaction, pending_prefix);
   for (std::optional<std::string> from = ""; from;) {
     const StoredOwners stored = ReadOwners(transaction, pending_prefix, *from, kOwnersAtOnce);
+    if (!transaction->status().ok()) return;  // the own changes alone are no counts
     for (const auto& [consumer, owned] : stored) owners[consumer].count += owned.count;
     from = stored.size() < kOwnersAtOnce ? std::nullopt : std::optional(stored.back().first + '\0');
     for (auto it = owners.begin(); it != owners.end() && (!from || it->first < *from);
