@@ -42,9 +42,12 @@ std::string BufferForElements(const DumpValue& value, const AfterElement& after_
   for (const std::string& element : value.elements) add(element);
   for (const ScoredMember& scored : value.scored) add(scored.member);
   for (const StreamEntry& entry : value.stream.entries) add(entry.fields);
-  for (const auto& [name, group] : value.stream.groups) bytes += kPendingEntryBytes * group.pending.size();
+  for (const auto& [name, group] : value.stream.groups) {
+    bytes += kPendingEntryBytes * group.pending.size();
+    for (const auto& [consumer, seen_ms] : group.consumers) add(consumer);
+  }
   std::string body;
-  body.reserve(bytes);
+  body.reserve(bytes + bytes / 16);  // the margin is for headers, such as those of a stream's nodes
   return body;
 }
 
