@@ -33,8 +33,8 @@ bool HasId(const std::vector<std::string>& ids, StreamId id) {
 
 // If the read of another stream has ended with UNKNOWN, so does the XREADGROUP. The entries stay pending.
 bool PassesOnAnUnknown(const Call& call) {
-  const bool has_several_streams = *(call.args.end() - 3) != "STREAMS";
-  return has_several_streams && call.reply->starts_with("-UNKNOWN");
+  return call.reply->starts_with("-UNKNOWN") &&
+         !std::ranges::all_of(call.operations, &Operation::acknowledged);
 }
 
 // An event that changed the stream.
