@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "orrery/types/consumer_group.h"
 #include "orrery/types/derived_index.h"
 #include "orrery/types/hash_type.h"
 #include "orrery/types/list_type.h"
@@ -59,6 +60,22 @@ TEST_F(WriteLimitTest, FieldsGetNoDeadlinesBeyondTheLimit) {
       hash.Put(std::to_string(i), "x");
       hash.ExpireFieldAt(std::to_string(i), transaction.now_ms() + 1000);
     }
+  }));
+}
+
+TEST_F(WriteLimitTest, PendingEntriesGetNoOwnerBeyondTheLimit) {
+  slot_.Run([&](storage::Transaction& transaction) {
+    StreamKey stream(&transaction, 0, "s");
+    stream.Create();
+    ConsumerGroup group(&stream, "g");
+    group.Create({});
+    for (uint64_t i = 1; i <= kElements; ++i) group.AddPending({{i, 0}, "ann", 0, 1});
+  });
+  EXPECT_TRUE(RunWithLimit([&](storage::Transaction& transaction) {
+    StreamKey stream(&transaction, 0, "s");
+    ConsumerGroup group(&stream, "g");
+    for (uint64_t i = 1; i <= kElements; ++i) group.UpdatePending({{i, 0}, name_, 0, 2});
+    EXPECT_EQ(group.FindPending({kElements, 0}).value().consumer, "ann");
   }));
 }
 

@@ -197,6 +197,7 @@ void ConsumerGroup::AddPending(const std::vector<StreamId>& ids, std::string_vie
 
 void ConsumerGroup::UpdatePending(const PendingEntry& pending) {
   if (ORRERY_MUTATION("claim-counts-as-a-delivery")) return AddPending(pending);
+  if (transaction_.is_overfull()) return;
   const std::string key = WithId(pending_prefix_, pending.id);
   std::vector<causality::CellId> updates;
   for (const Cell& cell : transaction_.Get(key).cells) {

@@ -95,8 +95,11 @@ Watermark WatermarkOf(const causality::Cell& cell) {
 }
 
 std::string EncodePending(PendingCell kind, const PendingEntry& pending) {
-  std::string payload(1, static_cast<char>(kind));
+  constexpr size_t kUsualOtherBytes = 12;
+  std::string payload;
+  payload.reserve(pending.consumer.size() + kUsualOtherBytes);
   Encoder out(&payload);
+  out.PutU8(static_cast<uint8_t>(kind));
   out.PutBytes(pending.consumer);
   out.PutVarint(pending.delivered_ms);
   out.PutVarint(pending.deliveries);
