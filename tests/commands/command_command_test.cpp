@@ -132,6 +132,15 @@ TEST(CommandDocsTest, DescribesEveryCommandInBothProtocols) {
   EXPECT_EQ(maps.elements().size(), arrays.elements().size());
 }
 
+TEST(CommandDocsTest, RepeatedNamesCannotFillTheMemory) {
+  for (const std::string_view subcommand : {"info", "docs"}) {
+    std::vector<std::string_view> args = {"command", subcommand};
+    EXPECT_LT(CommandReply(args).size(), size_t{1} << 20);
+    args.resize(10'000, "client");
+    EXPECT_EQ(CommandReply(args), "-ERR the reply is larger than 4194304 bytes\r\n");
+  }
+}
+
 TEST(CommandListTest, FiltersByCategoryAndPattern) {
   EXPECT_EQ(Names(Parsed({"command", "list", "filterby", "aclcat", "BITMAP"})),
             (std::vector<std::string>{"bitcount", "bitfield", "bitfield_ro", "bitop", "bitpos", "getbit",

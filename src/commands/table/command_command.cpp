@@ -9,6 +9,7 @@
 #include "commands/table/error_texts.h"
 #include "orrery/base/glob.h"
 #include "orrery/commands/command_keys.h"
+#include "orrery/replication/request.h"
 
 namespace orrery::commands {
 namespace {
@@ -21,14 +22,25 @@ void WriteAllInfo(ReplyWriter* reply) {
   for (const CommandSpec* spec : commands) WriteCommandInfo(*spec, nullptr, reply);
 }
 
+/// A call may repeat a name, and is answered in one step. All commands together need a fraction of the limit.
+bool RefuseIfTooLong(size_t start, ReplyWriter* reply) {
+  constexpr size_t kBytesMax = size_t{4} << 20;
+  if (reply->Position() - start <= kBytesMax) return false;
+  reply->Rewind(start);
+  reply->Raw(replication::ReplyTooLarge(kBytesMax).reply);
+  return true;
+}
+
 /// COMMAND INFO [name ...]
 void WriteInfo(Args names, ReplyWriter* reply) {
   if (names.empty()) return WriteAllInfo(reply);
+  const size_t position = reply->Position();
   reply->Array(names.size());
   for (std::string_view name : names) {
     const CommandSpec* parent = nullptr;
     const CommandSpec* spec = CommandTable::Get().FindFull(name, &parent);
     spec != nullptr ? WriteCommandInfo(*spec, parent, reply) : reply->Null();
+    if (RefuseIfTooLong(position, reply)) return;
   }
 }
 
@@ -47,6 +59,7 @@ void WriteDocs(Args names, ReplyWriter* reply) {
     const CommandSpec* spec = table.FindFull(name, &parent);
     if (spec == nullptr) continue;
     WriteCommandDocs(*spec, parent, reply);
+    if (RefuseIfTooLong(position, reply)) return;
     ++found;
   }
   reply->InsertMap(position, found);

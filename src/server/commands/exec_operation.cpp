@@ -141,7 +141,7 @@ void ExecOperation::Continue() {
     if (next_ == last_of_turn || reply_.size() >= last_byte_of_turn)
       return worker_.loop().Post([self = shared_from_this()] { self->Continue(); });
     if (!uncopied_.empty()) {
-      reply_ += TakeFront(&uncopied_, commands::kReplyBytesPerTurn);
+      resp::ReplyWriter(&reply_).Raw(TakeFront(&uncopied_, commands::kReplyBytesPerTurn));
     } else if (const auto error = errors_.find(next_); error != errors_.end()) {
       AddReply(error->second, 0);
     } else if (!time_reply_.empty() && queue_.entry(next_).Is(commands::Role::kTime)) {
@@ -168,10 +168,18 @@ void ExecOperation::RunOnNode() {
   RunNested(worker_, &client_, client_.session(), queue_.entry(next_), queue_.Arguments(next_),
             [this, self = shared_from_this()](std::string reply) {
               if (queue_.entry(next_).Is(commands::Role::kTime)) time_reply_ = reply;
-              node_reply_ = std::move(reply);
+              node_reply_ = WithinLimit(std::move(reply));
               AddReply(node_reply_, worker_.loop().MonotonicUs() - started_us_);
               Continue();
             });
+}
+
+// The command has run, so only its own reply can become the error.
+std::string ExecOperation::WithinLimit(std::string node_reply) {
+  node_reply_bytes_ += node_reply.size();
+  if (batch_reply_.size() + node_reply_bytes_ <= replication::kReplyBytesMax) return node_reply;
+  std::string error = replication::ReplyTooLarge(replication::kReplyBytesMax).reply;
+  return node_reply.size() <= error.size() ? node_reply : error;
 }
 
 void ExecOperation::AddReply(std::string_view reply, uint64_t duration_us) {

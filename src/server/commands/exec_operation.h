@@ -34,6 +34,7 @@ class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
   void Continue();
   void PublishMessagesOf(size_t statement);
   void RunOnNode();
+  std::string WithinLimit(std::string node_reply);
   void AddReply(std::string_view reply, uint64_t duration_us);
   void Answer();
 
@@ -61,6 +62,7 @@ class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
   bool has_flushed_ = false;           ///< and tracking clients do not know yet
   std::string time_reply_;             ///< of the first TIME, which all later ones repeat
   std::string node_reply_;             ///< of the last node command
+  size_t node_reply_bytes_ = 0;        ///< of all so far
   std::string reply_;
   std::string_view uncopied_;  ///< the part of the last command's reply that reply_ lacks
 };
