@@ -41,6 +41,19 @@ TEST(OutputQueueTest, DoesNotCopyLargeWrites) {
   EXPECT_EQ(pieces[1].iov_base, where);
 }
 
+TEST(OutputQueueTest, DoesNotCopyAHugeWriteToFreeItsUnusedRoom) {
+  ChunkPool pool;
+  OutputQueue queue(pool);
+  queue.Append(std::string(size_t{2} << 20, 'x'));
+  std::string huge;
+  huge.reserve(size_t{64} << 20);
+  const char* where = huge.append(size_t{20} << 20, 'y').data();
+  queue.Append(std::move(huge));
+  iovec pieces[4];
+  ASSERT_EQ(queue.Peek(pieces, 4), 2u);
+  EXPECT_EQ(pieces[1].iov_base, where);
+}
+
 TEST(OutputQueueTest, NeedsNoMoreMemoryThanItsBytes) {
   ChunkPool pool;
   OutputQueue queue(pool);

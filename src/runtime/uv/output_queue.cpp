@@ -12,12 +12,15 @@ namespace {
 constexpr size_t kCopyMaxBytes = 4096;
 /// Bytes added to a longer queue may wait for a long time. Copying them to free unused memory then pays off.
 constexpr size_t kLongQueueBytes = size_t{1} << 20;
+/// A longer copy would delay the loop. The kernel has given no memory to the unused pages anyway.
+constexpr size_t kShrunkBytesMax = size_t{16} << 20;
 
 }  // namespace
 
 void OutputQueue::Append(std::string bytes) {
   if (bytes.size() <= kCopyMaxBytes) return AppendCopy(bytes);
-  if (this->bytes() >= kLongQueueBytes && bytes.capacity() - bytes.size() > bytes.size() / 8)
+  const bool wastes_memory = bytes.capacity() - bytes.size() > bytes.size() / 8;
+  if (wastes_memory && this->bytes() >= kLongQueueBytes && bytes.size() <= kShrunkBytesMax)
     bytes.shrink_to_fit();
   Seal();
   sealed_bytes_ += bytes.size();
