@@ -2,6 +2,7 @@
 
 #include <bit>
 #include <string>
+#include <utility>
 
 #include "scripting/interpreter.h"
 
@@ -31,6 +32,8 @@ class Output {
       Append(static_cast<char>(place < 8 ? value >> (8 * place) : 0));
     }
   }
+  /// Like scripting::ChargeValue. It also counts the bytes since the last call.
+  void ChargeValue() { scripting::ChargeValue(lua_, size() - std::exchange(charged_, size())); }
   void Push() const { PushText(lua_, bytes_); }
 
  private:
@@ -44,6 +47,7 @@ class Output {
   lua_State* lua_;
   size_t& all_bytes_;
   size_t counted_ = 0;  ///< our part of these
+  size_t charged_ = 0;
   std::string bytes_;
 };
 

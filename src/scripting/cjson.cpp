@@ -29,7 +29,7 @@ class JsonEncoder {
 
   /// Pops the value.
   void Encode(int depth) {
-    ChargeValue(lua_);
+    out_.ChargeValue();
     const int top = lua_gettop(lua_);
     const int type = lua_type(lua_, top);
     if (type == LUA_TSTRING) {

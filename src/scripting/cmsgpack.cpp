@@ -87,7 +87,7 @@ void PackTable(lua_State* lua, int depth, Output* out) {
 
 /// Pops the value.
 void PackValue(lua_State* lua, int depth, Output* out) {
-  ChargeValue(lua);
+  out->ChargeValue();
   const int top = lua_gettop(lua);
   const int type = lua_type(lua, top);
   if (type == LUA_TSTRING) {

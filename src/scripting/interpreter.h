@@ -121,9 +121,9 @@ class Interpreter {
 };
 
 /// For library functions that go through many values. May pause or end the run.
-inline void ChargeValue(lua_State* lua) {
+inline void ChargeValue(lua_State* lua, size_t bytes = 0) {
   Interpreter& interpreter = Interpreter::Of(lua);
-  if (!interpreter.MayGoOnAfter(0)) interpreter.RaiseIfEnded(lua);
+  if (!interpreter.MayGoOnAfter(bytes)) interpreter.RaiseIfEnded(lua);
 }
 
 }  // namespace orrery::scripting

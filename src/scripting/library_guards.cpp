@@ -104,7 +104,7 @@ int JoinTable(lua_State* lua) {
   const int64_t last = luaL_optint(lua, 4, lua_objlen(lua, 1));
   Output out(lua);
   for (int64_t index = first; index <= last; ++index, lua_pop(lua, 1)) {
-    ChargeValue(lua);
+    out.ChargeValue();
     lua_rawgeti(lua, 1, static_cast<int>(index));
     if (lua_isstring(lua, -1) == 0) {
       luaL_error(lua, "invalid value (%s) at index %d in table for 'concat'", luaL_typename(lua, -1),

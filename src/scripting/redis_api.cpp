@@ -39,6 +39,7 @@ int ReturnError(lua_State* lua, std::string_view line) {
 void ShareIfLarge(lua_State* lua, RunState* run) {
   const size_t bytes = TotalBytes(run->call);
   if (bytes <= Interpreter::kPieceBytes) return;
+  run->interpreter->CheckBuffer(lua, bytes);  // the arguments may repeat one string
   const auto copy = std::make_shared<std::string>();
   copy->reserve(bytes);
   for (std::string_view& word : run->call) {

@@ -207,6 +207,18 @@ EngineOptions WithAFastClock() {
   return options;
 }
 
+TEST(EngineTest, EncodersPauseBetweenLongStrings) {
+  Engine engine;
+  for (const std::string encode : {"cjson.encode", "cmsgpack.pack", "table.concat"}) {
+    const std::string source = "local t = {} for i = 1, 80 do t[i] = ARGV[1] end return #" + encode + "(t)";
+    auto run = StartRun(engine, source, std::string(500'000, 'x'));
+    int pauses = 0;
+    while (run.Resume() == Step::kPaused) ++pauses;
+    EXPECT_THAT(run.reply(), StartsWith(":40000")) << encode;
+    EXPECT_GE(pauses, 3) << encode;
+  }
+}
+
 TEST(EngineTest, BuffersOfPausedRunsShareTheMemoryLimit) {
   constexpr std::string_view kScript =
       "local t = {} for i = 1, 1e4 do t[i] = ARGV[1] end return #table.concat(t)";
@@ -401,6 +413,7 @@ TEST(EngineTest, MemoryLimitEndsScriptAndFreesItsMemory) {
         "end f()",
         "local t = {} for i = 1, 40 do t = {t, t} end cjson.encode(t)",
         "local t = {('x'):rep(999)} for i = 1, 14 do t = {t, t, t} end cmsgpack.pack(t)",
+        "local s, t = ('x'):rep(1e5), {} for i = 1, 99 do t[i] = s end redis.call('del', unpack(t))",
         "cjson.decode('[' .. ('{},'):rep(1e5) .. '1]')",
         "cmsgpack.unpack('\\221\\1\\0\\0\\0' .. ('\\144'):rep(2e5))"}) {
     for (const std::string& source : {hog, "pcall(function() " + hog + " end) redis.call('ping')",
