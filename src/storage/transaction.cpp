@@ -67,7 +67,7 @@ Result<std::optional<std::string_view>> Transaction::ViewRow(std::string_view ro
 }
 
 void Transaction::ReadPeeked(std::string_view row_key) {
-  if (!peeked_.empty() && peeked_.key() == row_key) return;
+  if (!peeked_.empty() && peeked_.key() == row_key) return CountReadAgain(peeked_.mapped().before.row);
   StoredRow& stored = BeginPeeked(row_key).before;
   const auto bytes = ViewRow(row_key);
   if (!bytes.ok()) status_ = bytes.status();
@@ -247,7 +247,8 @@ const Row& Transaction::Get(std::string_view row_key) {
 const Row& Transaction::Peek(std::string_view row_key, bool may_be_stored) {
   MayTakeBreak();
   const auto own = LowerBound(row_key);
-  if (own != touched_.end() && own->first == row_key) return own->second.row();
+  if (own != touched_.end() && own->first == row_key)
+    return CountReadAgain(own->second.row()), own->second.row();
   if (const TouchedRow* const shelved = Unshelve(row_key, own)) return shelved->row();
   if ((!may_be_stored && !FindAttached(row_key)) || IsInScope(row_key)) return kNoRow;
   ReadPeeked(row_key);
@@ -274,7 +275,8 @@ TouchedRow* Transaction::Find(std::string_view row_key, IfAbsent if_absent) {
   if (last_loaded_ != nullptr && last_loaded_->first == row_key) return &last_loaded_->second;
   MayTakeBreak();
   const auto it = LowerBound(row_key);
-  if (it != touched_.end() && it->first == row_key) return &(last_loaded_ = &*it)->second;
+  if (it != touched_.end() && it->first == row_key)
+    return CountReadAgain(it->second.row()), &(last_loaded_ = &*it)->second;
   if (TouchedRow* const shelved = Unshelve(row_key, it)) return shelved;
   // A scope removes everything that the clock before this event covers, which includes all stored cells.
   const bool is_removed = IsInScope(row_key);

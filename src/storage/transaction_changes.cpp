@@ -136,9 +136,13 @@ void Transaction::CheckSize() {
     if (has_new_cell || !touched.removed.empty()) bytes += own.key().size();
   }
   const size_t limit = context_.command_bytes_max;
-  is_overfull_ = bytes > limit;
+  if (MayChange(bytes)) bytes_until_check_ = std::max(limit - bytes, limit / kChecksPerLimitMax);
+}
+
+bool Transaction::MayChange(size_t bytes) {
+  is_overfull_ = is_overfull_ || bytes > context_.command_bytes_max;
   if (is_overfull_ && status_.ok()) status_ = Status::Refused(kOverfull);
-  bytes_until_check_ = std::max(limit - std::min(limit, bytes), limit / kChecksPerLimitMax);
+  return !is_overfull_;
 }
 
 void Transaction::Remove(std::string_view row_key, const CellId& id) {

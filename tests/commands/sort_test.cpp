@@ -57,6 +57,16 @@ TEST_F(SortTest, LargeSourceTakesSeveralTurnsAndLosesNoPatternKey) {
             Bulks(std::vector<std::string>(kMembers, "x")));
 }
 
+TEST_F(SortTest, NamesOfPatternKeysCountTowardTheLimitOfARequest) {
+  for (int i = 0; i < 100; ++i) Run({"sadd", "source", std::to_string(i)});
+  cluster_.dispatcher().environment().request_bytes_max = 50'000;
+  const std::string pattern = std::string(1000, 'p') + "*";
+  const std::string refusal = "-ERR what the command needs is larger than 50000 bytes\r\n";
+  EXPECT_EQ(Run({"sort", "source", "by", pattern}), refusal);
+  EXPECT_EQ(Run({"sort", "source", "limit", "0", "100", "get", pattern}), refusal);
+  EXPECT_EQ(Run({"sort", "source", "limit", "0", "1", "get", pattern}), Bulks({"(nil)"}));
+}
+
 TEST_F(SortTest, OneSlotAnswersAloneWhatItCan) {
   Run({"sadd", "{t}s", "2", "1"});
   Run({"set", "{t}w1", "9"});
@@ -122,6 +132,56 @@ TEST_F(SortTest, WrongTypesAreRefusedAfterGathering) {
   Run({"set", "text", "x"});
   EXPECT_EQ(Run({"sort", "text", "by", "w_*"}).substr(0, 10), "-WRONGTYPE");
   EXPECT_EQ(Run({"sort", "absent", "by", "w_*"}), "*0\r\n");
+}
+
+// A list may repeat an element, and a call a pattern. So little data can give a huge result.
+class SortLimitTest : public testing::Test {
+ protected:
+  static constexpr size_t kLimit = 100'000;
+  static constexpr size_t kElements = 1000;
+
+  SortLimitTest() {
+    cluster_.Run({"set", "{t}large", std::string(10'000, 'v')});
+    for (size_t i = 0; i < kElements; ++i) cluster_.Run({"rpush", "{t}list", "large"});
+    cluster_.slot(SlotOf("t")).set_command_bytes_max(kLimit);
+    executor_.LimitReplies(kLimit);
+  }
+  std::string Sort(std::vector<std::string_view> options) {
+    options.insert(options.begin(), {"sort", "{t}list", "alpha"});
+    replication::Request request({}, SlotOf("t"));
+    request.args.Assign(options);
+    std::string reply;
+    cluster_.slot(SlotOf("t")).Run([&](storage::Transaction& transaction) {
+      executor_.Execute(request, &transaction, &reply);
+      if (transaction.is_overfull()) reply = transaction.changed() ? "refused late" : "refused";
+    });
+    return reply;
+  }
+  uint64_t lookups() const { return executor_.counts().hits + executor_.counts().misses; }
+
+  FakeCluster cluster_;
+  Executor executor_;
+};
+
+TEST_F(SortLimitTest, StoreStopsAtTheLimit) {
+  EXPECT_EQ(Sort({"get", "{t}*", "store", "{t}out"}), "refused");
+  EXPECT_LT(lookups(), 20U);
+  EXPECT_EQ(Sort({"limit", "0", "9", "get", "{t}*", "store", "{t}out"}), ":9\r\n");
+}
+
+TEST_F(SortLimitTest, MissingValuesCountToo) {
+  std::vector<std::string_view> options;
+  for (int i = 0; i < 100; ++i) options.insert(options.end(), {"get", "{t}missing*"});
+  EXPECT_EQ(Sort(options), "-ERR the reply is larger than 100000 bytes\r\n");
+  options.insert(options.end(), {"store", "{t}out"});
+  EXPECT_EQ(Sort(options), "refused");
+}
+
+TEST_F(SortLimitTest, EqualElementsShareALongWeight) {
+  cluster_.Run({"set", "{t}first", std::string(10'000, 'a')});
+  cluster_.Run({"rpush", "{t}list", "first", "missing", "first"});
+  EXPECT_EQ(Sort({"by", "{t}*", "limit", "0", "4"}), Bulks({"missing", "first", "first", "large"}));
+  EXPECT_LT(lookups(), 10U);
 }
 
 TEST(SortArgumentsTest, PatternsNameKeysAndFields) {

@@ -311,6 +311,9 @@ class Transaction {
   /// Whether a command has changed too much, which also sets status(). Whatever changes many rows must then
   /// stop, because each of them repeats the name of its key.
   bool is_overfull() const { return is_overfull_; }
+  /// For a command that first gathers what it will write, and knows that this has at least so many bytes.
+  /// Returns false if that is too much. The transaction is then overfull.
+  bool MayChange(size_t bytes);
   /// Counts a key that this command removes because it has expired.
   void NoteExpiredKey() { ++expired_keys_; }
   uint64_t expired_keys() const { return expired_keys_; }
@@ -357,6 +360,10 @@ class Transaction {
   void ForgetPeeked();
   void ForgetTouched();
   bool IsBreakDue() const { return context_.breaks != nullptr && context_.breaks->CountRow(); }
+  /// The command may copy the row each time.
+  void CountReadAgain(const causality::Row& row) const {
+    if (context_.breaks != nullptr) context_.breaks->CountBytes(row.PayloadBytes());
+  }
   bool IsBreakDueInWalk() const;
   size_t SkipsUntilBreak() const;
   void MayTakeBreakInWalk(std::string_view prefix, CheckedCursor* cursor) const;

@@ -122,11 +122,13 @@ void SortOperation::FetchSource(const CommandSpec& spec, Args args, const SortAr
 }
 
 void SortOperation::NameKeys() {
-  constexpr size_t kRowsPerTurn = 1024;
-  for (size_t rows = 0; !patterns_.empty() && *next_row_ != FetchedRows::end(); ++*next_row_) {
-    if (++rows > kRowsPerTurn) return InNextTurn([this] { NameKeys(); });
+  constexpr size_t kKeysPerTurn = 1024;
+  const size_t last_byte_of_turn = named_bytes_ + kReplyBytesPerTurn;
+  for (size_t keys = 0; !patterns_.empty() && *next_row_ != FetchedRows::end(); ++*next_row_) {
+    if (keys >= kKeysPerTurn || named_bytes_ > last_byte_of_turn) return InNextTurn([this] { NameKeys(); });
+    keys += patterns_.size();
     const auto [row_key, row] = **next_row_;
-    if (const auto element = ElementIn(row_key, row)) AddNamedBy(*element);
+    if (const auto element = ElementIn(row_key, row); element && !AddNamedBy(*element)) return;
   }
   if (source_slot_ != home_request_.slot) home_request_.attachments = std::move(source_rows_);
   FetchNamed();
@@ -141,17 +143,23 @@ void SortOperation::OnPageChosen(std::string reply) {
   ForgetFetchedBytes();
   for (const std::string_view element : *elements) {
     home_request_.args.Append(element);
-    AddNamedBy(element);
+    if (!AddNamedBy(element)) return;
   }
   FetchNamed();
 }
 
-void SortOperation::AddNamedBy(std::string_view element) {
+bool SortOperation::AddNamedBy(std::string_view element) {
+  constexpr size_t kBytesPerName = 96;  // of an entry in a set
+  const size_t bytes_max = environment().request_bytes_max;
   for (const std::string& pattern : patterns_) {
     PatternKey named = KeyOfPattern(pattern, element);
     const SlotId slot = SlotOf(named.key);
-    if (slot != home_request_.slot) named_[slot].emplace(std::move(named.key), named.field);
+    const size_t bytes = named.key.size() + named.field.size() + kBytesPerName;
+    if (slot != home_request_.slot && named_[slot].emplace(std::move(named.key), named.field).second)
+      named_bytes_ += bytes;
+    if (named_bytes_ > bytes_max) return Finish(replication::RequestTooLarge(bytes_max).reply), false;
   }
+  return true;
 }
 
 void SortOperation::FetchNamed() {

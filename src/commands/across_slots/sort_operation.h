@@ -46,7 +46,8 @@ class SortOperation final : public FetchingOperation {
   void FetchSource(const CommandSpec& spec, Args args, const SortArguments& sort);
   void NameKeys();
   void OnPageChosen(std::string reply);
-  void AddNamedBy(std::string_view element);
+  /// Returns false if the names exceed the limit for a request. The operation has then finished.
+  bool AddNamedBy(std::string_view element);
   void FetchNamed();
   void SubmitHomeRequest();
 
@@ -57,6 +58,7 @@ class SortOperation final : public FetchingOperation {
   std::optional<FetchedRows::Iterator> next_row_;  ///< whose keys are not named yet
   std::vector<std::string> patterns_;
   std::map<SlotId, Named> named_;
+  size_t named_bytes_ = 0;
   std::vector<SlotId> named_slots_;  ///< of the fetches
   std::optional<Page> page_;
 };

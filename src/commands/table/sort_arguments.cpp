@@ -56,6 +56,7 @@ PatternKey KeyOfPattern(std::string_view pattern, std::string_view element) {
     named.field = pattern.substr(arrow + kArrow.size());
     pattern = pattern.substr(0, arrow);
   }
+  named.key.reserve(pattern.size() - 1 + element.size());
   named.key.append(pattern.substr(0, star)).append(element).append(pattern.substr(star + 1));
   return named;
 }

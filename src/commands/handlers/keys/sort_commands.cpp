@@ -7,8 +7,11 @@
 #include <cerrno>
 #include <cmath>
 #include <cstdlib>
+#include <deque>
+#include <map>
 #include <numeric>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "commands/handlers/handler_support.h"
@@ -102,13 +105,6 @@ std::optional<std::string> LookUp(CommandContext& context, std::string_view patt
   return Finds(context, key) && key.type() == KeyType::kString ? std::optional(key.Value()) : std::nullopt;
 }
 
-/// The sort key of each element: a string with ALPHA, otherwise a number.
-struct Weights {
-  std::vector<std::optional<std::string>> texts;
-  std::vector<double> numbers;
-  bool all_are_numbers = true;
-};
-
 // Parses the whole text like strtod. An empty text is 0.
 bool ReadWeight(const std::string& text, double* number) {
   char* end = nullptr;
@@ -117,39 +113,94 @@ bool ReadWeight(const std::string& text, double* number) {
   return *end == '\0' && errno != ERANGE && !std::isnan(*number);
 }
 
-Weights WeightsOf(CommandContext& context, const SortArguments& sort, const Texts& elements) {
-  Weights weights;
-  weights.numbers.reserve(elements.size());
-  if (sort.alpha) weights.texts.reserve(elements.size());
+// Returns nullopt if a weight is no number.
+std::optional<std::vector<double>> NumericWeights(CommandContext& context, std::string_view by,
+                                                  const Texts& elements) {
+  std::vector<double> weights;
+  weights.reserve(elements.size());
+  bool all_are_numbers = true;
   for (const std::string& element : elements) {
     context.transaction.MayTakeBreak();
-    auto text = sort.by.empty() ? std::optional(element) : LookUp(context, sort.by, element);
-    double number = 0;
-    if (!sort.alpha && text && !ReadWeight(*text, &number)) weights.all_are_numbers = false;
-    weights.numbers.push_back(number);
-    if (sort.alpha) weights.texts.push_back(std::move(text));
+    const auto text = by.empty() ? std::optional(element) : LookUp(context, by, element);
+    double& weight = weights.emplace_back();
+    if (text && !ReadWeight(*text, &weight)) all_are_numbers = false;
   }
-  return weights;
+  return all_are_numbers ? std::optional(std::move(weights)) : std::nullopt;
 }
 
-Texts Sorted(const storage::Transaction& transaction, const SortArguments& sort, const Weights& weights,
-             const Window& window, Texts elements) {
-  std::vector<size_t> order(elements.size());
+/// The weights for ALPHA with BY. A list may repeat an element, so equal elements share a long weight.
+class TextWeights {
+ public:
+  /// Returns false after replying with an error.
+  bool Read(CommandContext& context, std::string_view by, const Texts& elements) {
+    // A sparse string takes far more memory here than on the disk.
+    constexpr size_t kBytesMax = size_t{2} << 30;
+    size_t bytes = 0;
+    constexpr size_t kLongBytes = 256;
+    std::map<std::string_view, const std::string*> long_ones;  // by element
+    weights_.reserve(elements.size());
+    for (const std::string& element : elements) {
+      context.transaction.MayTakeBreak();
+      if (const auto known = long_ones.find(element); known != long_ones.end()) {
+        weights_.push_back(known->second);
+        continue;
+      }
+      auto text = LookUp(context, by, element);
+      const std::string* weight = text ? &found_.emplace_back(*std::move(text)) : nullptr;
+      weights_.push_back(weight);
+      if (weight == nullptr || weight->size() < kLongBytes) continue;
+      long_ones.emplace(element, weight);
+      bytes += weight->size();
+      if (bytes > kBytesMax) return context.reply.Raw(replication::RequestTooLarge(kBytesMax).reply), false;
+    }
+    return true;
+  }
+
+  /// Takes the indexes of two elements. Missing weights sort first.
+  bool IsLess(size_t a, size_t b) const {
+    if (weights_[a] == weights_[b] || weights_[b] == nullptr) return false;
+    return weights_[a] == nullptr || *weights_[a] < *weights_[b];
+  }
+
+ private:
+  std::deque<std::string> found_;
+  std::vector<const std::string*> weights_;
+};
+
+// is_less compares the indexes of two elements.
+template <typename IsLess>
+Texts Sorted(const storage::Transaction& transaction, bool descending, const Window& window, Texts* elements,
+             const IsLess& is_less) {
+  std::vector<size_t> order(elements->size());
   std::iota(order.begin(), order.end(), size_t{0});
-  const auto is_before = [&](size_t a, size_t b) {
-    if (sort.descending) std::swap(a, b);
-    // Missing values sort first.
-    if (sort.alpha) return weights.texts[a] < weights.texts[b];
-    return std::pair(weights.numbers[a], std::string_view(elements[a])) <
-           std::pair(weights.numbers[b], std::string_view(elements[b]));
-  };
+  const auto is_before = [&](size_t a, size_t b) { return descending ? is_less(b, a) : is_less(a, b); };
   size_t calls = 0;
   std::stable_sort(order.begin(), order.end(), WithBreaks(transaction, &calls, is_before));
   Texts sorted;
   sorted.reserve(window.end - window.begin);
   for (size_t i = window.begin; i < window.end; ++i, transaction.MayTakeBreak())
-    sorted.push_back(std::move(elements[order[i]]));
+    sorted.push_back(std::move((*elements)[order[i]]));
   return sorted;
+}
+
+// Returns nullopt after replying with an error.
+std::optional<Texts> SortedByWeight(CommandContext& context, const SortArguments& sort, const Window& window,
+                                    Texts elements) {
+  const auto sorted = [&](const auto& is_less) {
+    return Sorted(context.transaction, sort.descending, window, &elements, is_less);
+  };
+  if (sort.alpha && sort.by.empty())
+    return sorted([&](size_t a, size_t b) { return elements[a] < elements[b]; });
+  if (sort.alpha) {
+    TextWeights texts;
+    if (!texts.Read(context, sort.by, elements)) return std::nullopt;
+    return sorted([&](size_t a, size_t b) { return texts.IsLess(a, b); });
+  }
+  const auto numbers = NumericWeights(context, sort.by, elements);
+  if (!numbers) return context.reply.Error(kNotNumbers), std::nullopt;
+  return sorted([&, &weights = *numbers](size_t a, size_t b) {
+    return std::tie(weights[a], elements[a]) < std::tie(weights[b], elements[b]);
+  });
 }
 
 // Returns nullopt after replying with an error.
@@ -172,37 +223,50 @@ std::optional<Texts> Chosen(CommandContext& context, const SortArguments& sort) 
   }
   Texts elements = ElementsToSort(key);
   if (!context.transaction.status().ok()) return Texts();  // some are missing; the reply is discarded
-  const Weights weights = WeightsOf(context, by, elements);
-  if (!weights.all_are_numbers) return context.reply.Error(kNotNumbers), std::nullopt;
-  return Sorted(context.transaction, by, weights, window, std::move(elements));
+  return SortedByWeight(context, by, window, std::move(elements));
 }
 
-// Calls emit for each result, with nullopt where a pattern finds nothing.
+// Calls emit for each result, until it returns false. It gets nullopt where a pattern finds nothing.
 template <typename Emit>
 void ForEachResult(CommandContext& context, const SortArguments& sort, const Texts& chosen,
                    const Emit& emit) {
+  static constexpr std::string_view kElementItself[] = {"#"};
+  const Args patterns = sort.gets.empty() ? Args(kElementItself) : Args(sort.gets);
   for (const std::string& element : chosen) {
-    context.transaction.MayTakeBreak();
-    if (sort.gets.empty()) emit(std::optional(element));
-    for (const std::string_view pattern : sort.gets) emit(LookUp(context, pattern, element));
+    for (const std::string_view pattern : patterns) {
+      std::optional<std::string> result = LookUp(context, pattern, element);
+      context.transaction.MayTakeBreakAfter(result ? result->size() : 0);
+      if (!emit(std::move(result))) return;
+    }
   }
 }
 
+size_t CountResults(const SortArguments& sort, const Texts& chosen) {
+  return chosen.size() * std::max<size_t>(sort.gets.size(), 1);
+}
+
 void ReplyResults(CommandContext& context, const SortArguments& sort, const Texts& chosen) {
-  context.reply.Array(chosen.size() * std::max<size_t>(sort.gets.size(), 1));
+  context.reply.Array(CountResults(sort, chosen));
   ForEachResult(context, sort, chosen, [&](const std::optional<std::string>& value) {
     value ? context.reply.BulkString(*value) : context.reply.Null();
+    return context.reply.MakeRoomFor(0);  // nulls count toward the limit, too
   });
 }
 
 // Replaces the destination, which may also be a source. Missing values become empty strings.
 void StoreResults(CommandContext& context, const SortArguments& sort, const Texts& chosen) {
+  constexpr size_t kRowKeyBytesMin = 20;  // besides the name of the list
+  const std::string_view name = context.arg(sort.store_arg);
+  size_t bytes = CountResults(sort, chosen) * (name.size() + kRowKeyBytesMin);
+  if (!context.transaction.MayChange(bytes)) return;
   Texts values;
-  values.reserve(chosen.size());
-  ForEachResult(context, sort, chosen, [&](const std::optional<std::string>& value) {
-    values.push_back(value.value_or(std::string()));
+  values.reserve(CountResults(sort, chosen));
+  ForEachResult(context, sort, chosen, [&](std::optional<std::string> value) {
+    bytes += values.emplace_back(std::move(value).value_or(std::string())).size();
+    return context.transaction.MayChange(bytes);
   });
-  ListKey target(&context.transaction, context.db(), context.arg(sort.store_arg));
+  if (context.transaction.is_overfull()) return;
+  ListKey target(&context.transaction, context.db(), name);
   StoreResult(context, &target, values.size(), KeyEventClass::kList, "sortstore", [&] {
     target.Push(ListKey::End::kTail, std::vector<std::string_view>(values.begin(), values.end()));
   });
