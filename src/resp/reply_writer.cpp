@@ -91,8 +91,8 @@ void ReplyWriter::InsertArray(size_t position, size_t n, const AfterPiece& after
   InsertHeader(position, '*', n, after_piece);
 }
 
-void ReplyWriter::InsertMap(size_t position, size_t pairs) {
-  resp3() ? InsertHeader(position, '%', pairs) : InsertHeader(position, '*', 2 * pairs);
+void ReplyWriter::InsertMap(size_t position, size_t pairs, const AfterPiece& after_piece) {
+  InsertHeader(position, resp3() ? '%' : '*', resp3() ? pairs : 2 * pairs, after_piece);
 }
 
 void ReplyWriter::InsertSet(size_t position, size_t n) {

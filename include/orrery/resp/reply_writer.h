@@ -89,7 +89,7 @@ class ReplyWriter {
   /// call one of the Insert functions with it after the last one.
   size_t Position() const { return out_->size(); }
   void InsertArray(size_t position, size_t n, const AfterPiece& after_piece = nullptr);
-  void InsertMap(size_t position, size_t pairs);
+  void InsertMap(size_t position, size_t pairs, const AfterPiece& after_piece = nullptr);
   void InsertSet(size_t position, size_t n);
   /// Takes back all that was written after this Position().
   void Rewind(size_t position) { out_->resize(position); }

@@ -110,6 +110,11 @@ std::optional<ExpiryOption> ExpiryOptionOf(std::string_view option);
 /// mentions the command `name`.
 std::optional<uint64_t> ExpiryArg(CommandContext& context, const ExpiryOption& option, std::string_view name);
 
+/// Lets work on a long string take breaks.
+inline AfterPiece BreaksInPieces(const CommandContext& context) {
+  return [&transaction = context.transaction](size_t bytes) { transaction.MayTakeBreakAfter(bytes); };
+}
+
 /// Writes bulk strings, without a header. May take breaks.
 void ReplyEach(CommandContext& context, std::span<const std::string> values);
 

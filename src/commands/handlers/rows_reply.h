@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "commands/handlers/handler_support.h"
 #include "orrery/base/marks.h"
 #include "orrery/commands/command.h"
 #include "orrery/storage/row_key.h"
@@ -50,10 +51,7 @@ class RowsReply {
       return rows_ < rows;
     });
   }
-  void End() {
-    context_.reply.InsertArray(start_, 2 * rows_,
-                               [this](size_t bytes) { context_.transaction.MayTakeBreakAfter(bytes); });
-  }
+  void End() { context_.reply.InsertArray(start_, 2 * rows_, BreaksInPieces(context_)); }
 
  private:
   bool HasOwnCell(const causality::Row& row) const {

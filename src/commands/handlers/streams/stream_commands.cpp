@@ -186,7 +186,7 @@ void XRange(CommandContext& context) {
   if (!IsStream(context, key)) return;
   if (!key.exists()) return context.reply.Array(0);
   if (*count <= 0) return context.reply.NullArray();
-  ReplyEntries(&context.reply, key, *range, static_cast<uint64_t>(*count), kReverse);
+  ReplyEntries(context, key, *range, static_cast<uint64_t>(*count), kReverse);
 }
 
 struct SetIdOptions {

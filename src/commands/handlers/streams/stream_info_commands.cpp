@@ -49,8 +49,9 @@ void InfoCounters(ReplyWriter* reply, const StreamKey& key) {
 }
 
 // Two fields.
-void InfoPending(ReplyWriter* reply, uint64_t total, const std::vector<PendingEntry>& first,
+void InfoPending(CommandContext& context, uint64_t total, const std::vector<PendingEntry>& first,
                  bool with_owners) {
+  ReplyWriter* const reply = &context.reply;
   InfoNumber(reply, "pel-count", total);
   reply->BulkString("pending");
   reply->Array(first.size());
@@ -60,6 +61,7 @@ void InfoPending(ReplyWriter* reply, uint64_t total, const std::vector<PendingEn
     if (with_owners) reply->BulkString(pending.consumer);
     reply->Integer(static_cast<int64_t>(pending.delivered_ms));
     reply->Integer(static_cast<int64_t>(pending.deliveries));
+    context.transaction.MayTakeBreak();
   }
 }
 
@@ -69,7 +71,9 @@ std::optional<uint64_t> ActiveTime(const ConsumerGroup& group, std::string_view 
   return group.ActivityOf(consumer).value_or(ConsumerGroup::Activity()).active_ms;
 }
 
-void ReplyFullGroup(ReplyWriter* reply, std::string_view name, const ConsumerGroup& group, uint64_t count) {
+void ReplyFullGroup(CommandContext& context, std::string_view name, const ConsumerGroup& group,
+                    uint64_t count) {
+  ReplyWriter* const reply = &context.reply;
   std::vector<PendingEntry> first;
   std::map<std::string, std::vector<PendingEntry>> first_by_owner;
   auto counts = group.PendingCounts();
@@ -77,7 +81,10 @@ void ReplyFullGroup(ReplyWriter* reply, std::string_view name, const ConsumerGro
   for (const auto& [consumer, owned] : counts) {
     total += owned;
     wanted += std::min(owned, count);
+    first_by_owner[consumer].reserve(std::min(owned, count));
+    context.transaction.MayTakeBreak();
   }
+  first.reserve(std::min(total, count));
   // The first entries of the group are among the first ones of their owners.
   group.VisitPending({}, [&](const PendingEntry& pending) {
     std::vector<PendingEntry>& of_owner = first_by_owner[pending.consumer];
@@ -89,7 +96,7 @@ void ReplyFullGroup(ReplyWriter* reply, std::string_view name, const ConsumerGro
   reply->Map(7);
   InfoText(reply, "name", name);
   InfoPosition(reply, group.cursor());
-  InfoPending(reply, total, first, /*with_owners=*/true);
+  InfoPending(context, total, first, /*with_owners=*/true);
   const types::ConsumerTimes consumers = group.Consumers();
   reply->BulkString("consumers");
   reply->Array(consumers.size());
@@ -98,7 +105,7 @@ void ReplyFullGroup(ReplyWriter* reply, std::string_view name, const ConsumerGro
     InfoText(reply, "name", consumer);
     InfoNumber(reply, "seen-time", seen_ms);
     InfoNumber(reply, "active-time", ActiveTime(group, consumer).value_or(kNeverActive));
-    InfoPending(reply, counts[consumer], first_by_owner[consumer], /*with_owners=*/false);
+    InfoPending(context, counts[consumer], first_by_owner[consumer], /*with_owners=*/false);
   }
 }
 
@@ -111,13 +118,13 @@ void ReplyGroup(ReplyWriter* reply, std::string_view name, const ConsumerGroup& 
 }
 
 // With `full_count`, each group also lists its consumers and that many pending entries.
-void ReplyGroups(ReplyWriter* reply, StreamKey* key, std::optional<uint64_t> full_count) {
+void ReplyGroups(CommandContext& context, StreamKey* key, std::optional<uint64_t> full_count) {
   const std::vector<std::string> names = key->GroupNames();
-  reply->Array(names.size());
+  context.reply.Array(names.size());
   for (const std::string& name : names) {
     const ConsumerGroup group(key, name);
     if (!group.exists()) return;  // its row is unreadable, so the reply is discarded
-    full_count ? ReplyFullGroup(reply, name, group, *full_count) : ReplyGroup(reply, name, group);
+    full_count ? ReplyFullGroup(context, name, group, *full_count) : ReplyGroup(&context.reply, name, group);
   }
 }
 
@@ -133,9 +140,9 @@ void ReplyFullStream(CommandContext& context, StreamKey* key) {
   context.reply.Map(9);
   InfoCounters(&context.reply, *key);
   context.reply.BulkString("entries");
-  ReplyEntries(&context.reply, *key, {}, count);
+  ReplyEntries(context, *key, {}, count);
   context.reply.BulkString("groups");
-  ReplyGroups(&context.reply, key, count);
+  ReplyGroups(context, key, count);
 }
 
 // XINFO STREAM key [FULL [COUNT count]]
@@ -153,7 +160,7 @@ void XInfoStream(CommandContext& context) {
 // XINFO GROUPS key
 void XInfoGroups(CommandContext& context) {
   StreamKey key = StreamAt(context, 2);
-  if (StreamExists(context, key)) ReplyGroups(&context.reply, &key, std::nullopt);
+  if (StreamExists(context, key)) ReplyGroups(context, &key, std::nullopt);
 }
 
 // XINFO CONSUMERS key group

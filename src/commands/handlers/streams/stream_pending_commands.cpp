@@ -99,7 +99,7 @@ void XPending(CommandContext& context) {
   };
   filter.consumer ? group.VisitPendingOf(*filter.consumer, filter.range, write)
                   : group.VisitPending(filter.range, write);
-  context.reply.InsertArray(start, static_cast<size_t>(written));
+  context.reply.InsertArray(start, static_cast<size_t>(written), BreaksInPieces(context));
 }
 
 // ---- claiming ----

@@ -64,9 +64,9 @@ struct OneStreamRead {
   bool Run(std::string_view id) {
     if (!key.exists() || id == "$") return false;
     if (id == ">") return Deliver();
-    if (id == "+") return ReplyEntries(&out, key, {}, 1, /*reverse=*/true) > 0;
+    if (id == "+") return ReplyEntries(context, key, {}, 1, /*reverse=*/true) > 0;
     const StreamRange range = StreamRange::After(*StreamId::Parse(id));
-    if (!read.group) return ReplyEntries(&out, key, range, read.count) > 0;
+    if (!read.group) return ReplyEntries(context, key, range, read.count) > 0;
     Redeliver(range);
     return true;
   }
@@ -77,7 +77,7 @@ struct OneStreamRead {
     uint64_t count = read.claim_idle_ms ? ClaimIdle(&group) : 0;
     if (count < read.count) count += DeliverDue(&group, read.count - count);
     TouchConsumer(context, name, &group, read.consumer, /*is_active=*/count > 0);
-    if (count > 0) out.InsertArray(start, count);
+    if (count > 0) out.InsertArray(start, count, BreaksInPieces(context));
     return count > 0;
   }
 
@@ -150,7 +150,7 @@ void XRead(CommandContext& context) {
   }
   const size_t start = reply.Position();
   size_t streams = 0;
-  for (size_t i = 0; i < keys.size(); ++i) {
+  for (size_t i = 0; i < keys.size(); ++i, context.transaction.MayTakeBreak()) {
     const size_t stream_start = reply.Position();
     BeginStreamReply(&reply, name_of(i));
     if (OneStreamRead{context, read, keys[i], name_of(i), reply}.Run(id_of(i))) {
@@ -160,7 +160,8 @@ void XRead(CommandContext& context) {
     }
   }
   if (streams == 0) return reply.NullArray();
-  reply.resp3() ? reply.InsertMap(start, streams) : reply.InsertArray(start, streams);
+  reply.resp3() ? reply.InsertMap(start, streams, BreaksInPieces(context))
+                : reply.InsertArray(start, streams, BreaksInPieces(context));
 }
 
 std::optional<StreamNews> NewsForGroup(StreamKey* key, std::string_view group) {
@@ -187,7 +188,7 @@ void ReplyToReader(CommandContext& context, const StreamKey& key, std::string_vi
   if (context.request.traits.blocks) return context.reply.Raw(replication::Request::kRunUnblocked);
   context.reply.resp3() ? context.reply.Map(1) : context.reply.Array(1);
   BeginStreamReply(&context.reply, name);
-  ReplyEntries(&context.reply, key, StreamRange::After(after), count);
+  ReplyEntries(context, key, StreamRange::After(after), count);
 }
 
 }  // namespace

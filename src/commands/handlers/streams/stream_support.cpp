@@ -118,16 +118,16 @@ void ReplyClaimedEntry(resp::ReplyWriter* reply, StreamId id, std::string_view f
   reply->Integer(static_cast<int64_t>(deliveries));
 }
 
-uint64_t ReplyEntries(resp::ReplyWriter* reply, const StreamKey& key, StreamRange range, uint64_t count,
+uint64_t ReplyEntries(CommandContext& context, const StreamKey& key, StreamRange range, uint64_t count,
                       bool reverse) {
-  const size_t start = reply->Position();
+  const size_t start = context.reply.Position();
   uint64_t written = 0;
   const StreamKey::Visitor write = [&](StreamId id, std::string_view fields) {
-    ReplyEntry(reply, id, fields);
-    return ++written < count;
+    ReplyEntry(&context.reply, id, fields);
+    return ++written < count && !context.reply.has_overflowed();
   };
   reverse ? key.Descend(range, write) : key.Ascend(range, write);
-  reply->InsertArray(start, written);
+  context.reply.InsertArray(start, written, BreaksInPieces(context));
   return written;
 }
 

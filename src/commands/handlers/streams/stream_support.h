@@ -55,7 +55,7 @@ void ReplyEntry(resp::ReplyWriter* reply, StreamId id, std::optional<std::string
 void ReplyClaimedEntry(resp::ReplyWriter* reply, StreamId id, std::string_view fields, int64_t idle_ms,
                        uint64_t deliveries);
 /// Replies with an array of up to `count` entries, which must be at least 1. Returns their number.
-uint64_t ReplyEntries(resp::ReplyWriter* reply, const StreamKey& key, StreamRange range, uint64_t count,
+uint64_t ReplyEntries(CommandContext& context, const StreamKey& key, StreamRange range, uint64_t count,
                       bool reverse = false);
 
 }  // namespace orrery::commands
