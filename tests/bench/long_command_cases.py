@@ -7,6 +7,7 @@ import random
 
 BYTES_PER_MEMBER = 100  # the size of the large strings
 DAYS = 30  # so many bitmaps have that size together
+DOCUMENT_BYTES = 50_000  # of each field, in a hash of that size
 
 # These leave their data as it is. They write only to keys with "out" in their names.
 KEEPING = """
@@ -38,6 +39,9 @@ HRANDFIELD hash -<all> WITHVALUES
 HSCAN hash 0 COUNT <all>
 HTTL hash FIELDS <all> <members>
 HSET out <fields>
+HVALS documents
+DUMP documents
+EVAL <json-script> 1 documents
 LRANGE list 0 -1
 LINDEX list <half>
 LPOS list none
@@ -73,6 +77,7 @@ GEOSEARCH places FROMLONLAT 0 0 BYRADIUS 1000 km COUNT 1
 GEOSEARCHSTORE {places}out places FROMLONLAT 0 0 BYBOX 100 100 km
 XRANGE stream - +
 XINFO STREAM stream FULL COUNT 0
+XINFO STREAM read-stream FULL COUNT 0
 XPENDING read-stream group
 XPENDING read-stream group - + <all>
 XPENDING read-stream group IDLE 99999999 - + 1
@@ -166,6 +171,7 @@ ARGUMENTS = {
     "<key-values>": lambda n: paired(numbered("key", n), numbered("value", n)),
     "<tagged-key-values>": lambda n: paired(numbered("{tag}key", n), numbered("value", n)),
     "<length-script>": lambda n: ["return #redis.call('GET', KEYS[1])"],
+    "<json-script>": lambda n: ["return #cjson.encode(redis.call('HVALS', KEYS[1]))"],
     "<trim-script>": lambda n: ["redis.call('XTRIM', KEYS[1], 'MAXLEN', ARGV[1]) return redis.call('XLEN', KEYS[1])"],
 }
 
@@ -175,6 +181,8 @@ DATA = {
     "{set}twin": lambda n: [["SADD", "{set}twin", *numbered("member", n)]],
     "other-set": lambda n: [["SADD", "other-set", *numbered("other", n)]],
     "hash": lambda n: [["HSET", "hash", *ARGUMENTS["<fields>"](n)]],
+    "documents": lambda n: [["HSET", "documents", field, random.randbytes(DOCUMENT_BYTES // 2).hex()]
+                            for field in numbered("member", n * BYTES_PER_MEMBER // DOCUMENT_BYTES)],
     "list": lambda n: [["RPUSH", "list", *(str(i % 1000) for i in range(n))]],
     "zset": lambda n: [["ZADD", "zset", *scored(n)]],
     "{zset}twin": lambda n: [["ZADD", "{zset}twin", *scored(n)]],

@@ -117,6 +117,20 @@ TEST(DumpTest, VeryLongTextsAreWrittenWithBreaks) {
   }
 }
 
+TEST(DumpTest, LongElementsCountAsManyShortOnes) {
+  constexpr size_t kElements = 10, kKilobytes = 100;
+  DumpValue list;
+  list.type = KeyType::kList;
+  list.elements.assign(kElements, std::string(kKilobytes << 10, 'x'));
+  size_t calls = 0;
+  const std::string dump = WriteDump(list, [&] { ++calls; });
+  EXPECT_GE(std::exchange(calls, 0), kElements * kKilobytes);
+  DumpBudget unlimited;
+  EXPECT_TRUE(ReadDump(
+      dump, [&] { ++calls; }, &unlimited));
+  EXPECT_GE(calls, kElements * kKilobytes);
+}
+
 TEST(DumpTest, CollectionsAreReadAsWritten) {
   for (const size_t n : {1u, 5u, 63u, 64u, 20'000u}) {
     DumpValue list{KeyType::kList, {}, {}, {}};
@@ -194,6 +208,38 @@ TEST(DumpTest, HostileLengthsAreRefused) {
   EXPECT_FALSE(Reads("\x00\xc3\x01"s + huge + "x"));
   EXPECT_FALSE(Reads("\x00\xc3\x05\x80\x1f\xff\xff\xff"s + "12345"));
   EXPECT_FALSE(Reads("\x00\xc3"s + huge + huge));
+}
+
+TEST(DumpTest, ReadingStopsAtTheBudget) {
+  constexpr size_t kTexts = 100, kTextBytes = 10'000;
+  std::vector<DumpValue> values(5);
+  values[0].type = KeyType::kList;
+  values[1].type = KeyType::kZset;
+  values[2].type = values[3].type = values[4].type = KeyType::kStream;
+  StreamValue::Group& group = values[3].stream.groups["g"];
+  const std::string owner(kTextBytes, 'o');
+  group.consumers[owner] = 0;
+  for (uint64_t i = 1; i <= kTexts; ++i) {
+    const std::string text = std::string(kTextBytes, 'x') + std::to_string(i);
+    values[0].elements.push_back(text);
+    values[1].scored.push_back({text, 1});
+    std::string fields = "\2\1k";
+    Encoder(&fields).PutBytes(text);
+    values[2].stream.entries.push_back({{i, 0}, fields});
+    group.pending.push_back({{i, 0}, owner, 0, 1});
+    values[4].stream.groups[text];
+  }
+  for (const DumpValue& value : values) {
+    const std::string dump = WriteDump(value);
+    ASSERT_LT(dump.size(), kTexts * kTextBytes / 10);
+    DumpBudget enough((kTexts + 2) * kTextBytes), short_of_it(10 * kTextBytes);
+    EXPECT_TRUE(ReadDump(
+        dump, [] {}, &enough));
+    EXPECT_FALSE(ReadDump(
+        dump, [] {}, &short_of_it));
+    EXPECT_GT(short_of_it.bytes(), 10 * kTextBytes);
+    EXPECT_LT(short_of_it.bytes(), 12 * kTextBytes);
+  }
 }
 
 TEST(PackedListTest, ListpacksAreCheckedToTheLastByte) {

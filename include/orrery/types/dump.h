@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "orrery/types/dump_budget.h"
 #include "orrery/types/in_pieces.h"
 #include "orrery/types/key_view.h"
 #include "orrery/types/stream_value.h"
@@ -18,7 +19,7 @@ namespace orrery::types {
 ///
 /// We write the plain encodings, which Redis 7.0 and later can read. Only a hash with expiring fields needs
 /// Redis 7.4. We read every encoding of our types up to Redis 8.x and Valkey 9.x (rdb_value.h). Input may be
-/// untrusted: parsing always terminates and uses memory proportional to the input. Pure.
+/// untrusted: parsing always terminates, and a DumpBudget bounds its memory. Pure.
 struct DumpValue {
   KeyType type = KeyType::kNone;
   std::string text;                   ///< for a string
@@ -40,9 +41,11 @@ std::string WriteDump(
 std::string WriteDumpBody(const DumpValue& value, const AfterElement& after_element);
 /// Whether the version is supported and the checksum matches.
 bool DumpIsSound(std::string_view dump);
-/// nullopt: the value is invalid or unsupported. REQUIRES: DumpIsSound().
-std::optional<DumpValue> ReadDump(
-    std::string_view dump, const AfterElement& after_element = [] {});
+/// nullopt: the value is invalid, unsupported, or beyond the budget. REQUIRES: DumpIsSound().
+std::optional<DumpValue> ReadDump(std::string_view dump, const AfterElement& after_element,
+                                  DumpBudget* budget);
+/// The same without breaks or a limit.
+std::optional<DumpValue> ReadDump(std::string_view dump);
 /// If ReadDump fails because Orrery lacks the type, names the type. REQUIRES: DumpIsSound().
 std::optional<std::string> ForeignTypeIn(std::string_view dump);
 

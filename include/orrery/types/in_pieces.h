@@ -12,14 +12,20 @@ namespace orrery::types {
 /// Is called after each element of a collection, and for each KB of a long string. It may pause.
 using AfterElement = std::function<void()>;
 
+/// Makes the calls for an element of this size.
+inline void AfterText(size_t bytes, const AfterElement& after_element) {
+  constexpr size_t kBytesPerElement = 1024;
+  for (size_t i = 0; i <= bytes / kBytesPerElement; ++i) after_element();
+}
+
 /// Calls visit(piece) for all of the bytes, in order.
 template <typename Visit>
 void VisitInPieces(std::string_view bytes, const AfterElement& after_element, const Visit& visit) {
-  constexpr size_t kPieceBytes = 256 << 10, kBytesPerElement = 1024;
+  constexpr size_t kPieceBytes = 256 << 10;
   while (!bytes.empty()) {
     const std::string_view piece = TakeFront(&bytes, kPieceBytes);
     visit(piece);
-    for (size_t i = 0; i < piece.size() / kBytesPerElement; ++i) after_element();
+    AfterText(piece.size(), after_element);
   }
 }
 

@@ -17,7 +17,7 @@ namespace orrery::types {
 void PutRdbLength(uint64_t length, Encoder* out);
 /// Writes 32-bit integers in binary. Compresses longer strings if that saves space.
 void PutRdbString(std::string_view text, Encoder* out);
-/// The same for a string that may be so long that it needs breaks.
+/// The same with breaks.
 void AppendRdbString(std::string_view text, const AfterElement& after_element, std::string* bytes);
 void PutRdbScore(double score, Encoder* out);
 
@@ -25,7 +25,7 @@ uint64_t GetRdbLength(Decoder* in);
 /// Reads a count of items that take at least one byte each. Fails if the input is too short for them.
 uint64_t GetRdbCount(Decoder* in);
 std::string GetRdbString(Decoder* in);
-/// Reads a count, then that many strings.
+/// Reads a count, then that many strings. Together they may have 512 MB.
 std::vector<std::string> GetRdbStrings(Decoder* in);
 double GetRdbScore(Decoder* in);
 /// Reads a score in the text format that Redis used before 4.0.

@@ -61,9 +61,8 @@ std::string WriteExpiringHash(const DumpValue& value, uint64_t earliest_ms,
   for (size_t i = 0; i < value.field_deadlines_ms.size(); ++i) {
     const uint64_t deadline_ms = value.field_deadlines_ms[i];
     PutRdbLength(deadline_ms == 0 ? 0 : deadline_ms - earliest_ms + 1, &out);
-    PutRdbString(value.elements[2 * i], &out);
-    PutRdbString(value.elements[2 * i + 1], &out);
-    after_element();
+    AppendRdbString(value.elements[2 * i], after_element, &body);
+    AppendRdbString(value.elements[2 * i + 1], after_element, &body);
   }
   return body;
 }
@@ -129,18 +128,14 @@ std::string WriteDumpBody(const DumpValue& value, const AfterElement& after_elem
     PutForm(RdbForm::kZset, &out);
     PutRdbLength(value.scored.size(), &out);
     for (const ScoredMember& scored : value.scored) {
-      PutRdbString(scored.member, &out);
+      AppendRdbString(scored.member, after_element, &body);
       PutRdbScore(scored.score, &out);
-      after_element();
     }
   } else {
     const bool is_hash = value.type == KeyType::kHash;
     PutForm(is_hash ? RdbForm::kHash : value.type == KeyType::kSet ? RdbForm::kSet : RdbForm::kList, &out);
     PutRdbLength(value.elements.size() / (is_hash ? 2 : 1), &out);
-    for (const std::string& element : value.elements) {
-      PutRdbString(element, &out);
-      after_element();
-    }
+    for (const std::string& element : value.elements) AppendRdbString(element, after_element, &body);
   }
   return body;
 }
@@ -151,11 +146,18 @@ bool DumpIsSound(std::string_view dump) {
   return footer.GetU16() <= kRdbVersionMax && footer.GetU64() == Crc64Jones(dump.substr(0, dump.size() - 8));
 }
 
-std::optional<DumpValue> ReadDump(std::string_view dump, const AfterElement& after_element) {
+std::optional<DumpValue> ReadDump(std::string_view dump) {
+  DumpBudget unlimited;
+  return ReadDump(
+      dump, [] {}, &unlimited);
+}
+
+std::optional<DumpValue> ReadDump(std::string_view dump, const AfterElement& after_element,
+                                  DumpBudget* budget) {
   Decoder in(dump.substr(0, dump.size() - kDumpFooterBytes));
   const RdbForm form = FormOf(in.GetU8(), VersionOfDump(dump));
   if (IsStreamForm(form)) {
-    DumpValue value{KeyType::kStream, {}, {}, {}, {}, GetRdbStream(form, after_element, &in)};
+    DumpValue value{KeyType::kStream, {}, {}, {}, {}, GetRdbStream(form, after_element, budget, &in)};
     return in.done() ? std::optional(std::move(value)) : std::nullopt;
   }
   const HashTemplates no_templates;
@@ -163,8 +165,16 @@ std::optional<DumpValue> ReadDump(std::string_view dump, const AfterElement& aft
   if (!decoder) return std::nullopt;
   DumpValue value;
   value.type = decoder->type();
-  for (uint64_t left = decoder->ReadHead(&in); left > 0 && in.ok(); --left, after_element())
+  const auto count = [&](std::string_view text) {
+    budget->Count(text.size(), &in);
+    AfterText(text.size(), after_element);
+  };
+  for (uint64_t left = decoder->ReadHead(&in); left > 0 && in.ok(); --left, after_element()) {
+    const size_t elements = value.elements.size(), members = value.scored.size();
     decoder->ReadRecord(&in, &value);
+    for (const std::string& element : std::span(value.elements).subspan(elements)) count(element);
+    for (const ScoredMember& scored : std::span(value.scored).subspan(members)) count(scored.member);
+  }
   if (!in.done()) return std::nullopt;
   if (MakesSense(value, after_element)) return value;
   // Redis never writes a repeat in a plain hash. The importer passes hashes on in that form, to get them

@@ -9,6 +9,7 @@ namespace orrery::types {
 namespace {
 
 constexpr uint8_t kLibraryType = 245;
+constexpr size_t kSourceBytesMax = size_t{1} << 30;  ///< of all libraries
 
 }  // namespace
 
@@ -26,9 +27,10 @@ Result<std::vector<std::string>> ReadLibraryDump(std::string_view dump) {
   if (!DumpIsSound(dump)) return Status::Invalid("ERR DUMP payload version or checksum are wrong");
   Decoder in(dump.substr(0, dump.size() - kDumpFooterBytes));
   std::vector<std::string> sources;
+  DumpBudget budget(kSourceBytesMax);
   while (!in.done()) {
     if (in.GetU8() != kLibraryType) return Status::Invalid("ERR given type is not a function");
-    sources.push_back(GetRdbString(&in));
+    budget.Count(sources.emplace_back(GetRdbString(&in)).size(), &in);
     if (!in.ok()) return Status::Invalid("ERR Failed loading library payload");
   }
   return sources;

@@ -10,6 +10,9 @@ namespace orrery::types {
 namespace {
 
 constexpr uint8_t kEnd = 0xff;
+/// Redis walks through such a list for each command, so real ones are far shorter. An entry of two bytes
+/// takes 32 here.
+constexpr size_t kEntriesMax = size_t{1} << 24;
 
 /// A two's complement number of that many bytes, little-endian.
 int64_t GetInteger(Decoder* in, size_t width) {
@@ -143,7 +146,7 @@ std::optional<Entries> ReadListpack(std::string_view bytes) {
   for (;;) {
     const size_t start = in.remaining();
     const uint8_t head = in.GetU8();
-    if (!in.ok()) return std::nullopt;
+    if (!in.ok() || entries.size() > kEntriesMax) return std::nullopt;
     if (head == kEnd) break;
     if (!GetListpackEntry(head, &in, &entries)) return std::nullopt;
     if (!SkipBackLength(&in, start - in.remaining())) return std::nullopt;
@@ -176,7 +179,7 @@ std::optional<Entries> ReadZiplist(std::string_view bytes) {
   Entries entries;
   size_t before = 0;
   size_t place = bytes.size() - in.remaining();
-  while (in.remaining() > 1) {
+  while (in.remaining() > 1 && entries.size() < kEntriesMax) {
     place = bytes.size() - in.remaining();
     if (!SkipLengthBefore(&in, before) || !GetZiplistEntry(&in, &entries)) return std::nullopt;
     before = bytes.size() - in.remaining() - place;
@@ -193,7 +196,7 @@ std::optional<Entries> ReadZipmap(std::string_view bytes) {
   Entries entries;
   for (;;) {
     const uint8_t head = in.GetU8();
-    if (!in.ok()) return std::nullopt;
+    if (!in.ok() || entries.size() > kEntriesMax) return std::nullopt;
     if (head == kEnd) break;
     const bool is_value = entries.size() % 2 == 1;
     const size_t size = head == kLong ? in.GetU32() : head;

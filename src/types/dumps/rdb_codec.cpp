@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "orrery/base/numbers.h"
+#include "orrery/types/dump_budget.h"
 
 namespace orrery::types {
 namespace {
@@ -162,7 +163,10 @@ void PutRdbString(std::string_view text, Encoder* out) {
 void AppendRdbString(std::string_view text, const AfterElement& after_element, std::string* bytes) {
   constexpr size_t kBytesAtOnceMax = 1 << 20;
   Encoder out(bytes);
-  if (text.size() <= kBytesAtOnceMax) return PutRdbString(text, &out);
+  if (text.size() <= kBytesAtOnceMax) {
+    PutRdbString(text, &out);
+    return AfterText(text.size(), after_element);
+  }
   const std::optional<std::string> compressed = CompressInPieces(text, after_element);
   compressed ? PutCompressedHeader(compressed->size(), text.size(), &out) : PutRdbLength(text.size(), &out);
   AppendInPieces(compressed ? *compressed : text, after_element, bytes);
@@ -190,7 +194,9 @@ std::string GetRdbString(Decoder* in) {
 
 std::vector<std::string> GetRdbStrings(Decoder* in) {
   std::vector<std::string> strings;
-  for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left) strings.push_back(GetRdbString(in));
+  DumpBudget budget(kTextBytesMax);
+  for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left)
+    budget.Count(strings.emplace_back(GetRdbString(in)).size(), in);
   return strings;
 }
 

@@ -86,7 +86,7 @@ void PutNodes(std::span<const StreamEntry> rest, const AfterElement& after_eleme
   for (const auto node : nodes) {
     PutRdbString(BytesOfId(node.front().id), out);
     PutRdbString(PackNode(node), out);
-    for (size_t i = 0; i < node.size(); ++i) after_element();
+    for (const StreamEntry& entry : node) AfterText(entry.fields.size(), after_element);
   }
 }
 
@@ -120,7 +120,7 @@ StreamId GetLengthsOfId(Decoder* in) {
 // Reads one node. Any flaw fails the dump's decoder.
 class StreamNodeReader {
  public:
-  explicit StreamNodeReader(Decoder* in) : in_(*in) {
+  StreamNodeReader(DumpBudget* budget, Decoder* in) : budget_(*budget), in_(*in) {
     const std::string base = GetRdbString(in);
     const std::string packed = GetRdbString(in);
     Require(base.size() == StreamId::kBytes);
@@ -154,7 +154,9 @@ class StreamNodeReader {
     const size_t item_count = next_ - start;
     bytes_ += entry.fields.size();
     Require(Number() == item_count && bytes_ <= bytes_max_);
-    if ((flags & kEntryIsDeleted) == 0) entries->push_back(std::move(entry));
+    if ((flags & kEntryIsDeleted) != 0) return;
+    budget_.Count(entry.fields.size(), &in_);
+    entries->push_back(std::move(entry));
   }
 
   void Require(bool condition) {
@@ -170,6 +172,7 @@ class StreamNodeReader {
     return static_cast<uint64_t>(number.value_or(0));
   }
 
+  DumpBudget& budget_;
   Decoder& in_;
   StreamId base_;
   Entries items_;
@@ -182,16 +185,17 @@ class StreamNodeReader {
 using UnownedEntries = std::map<StreamId, PendingEntry>;
 
 // Reads a list of IDs, and gives these pending entries to the consumer.
-void GetOwnedIds(const std::string& consumer, Decoder* in, UnownedEntries* unowned,
+void GetOwnedIds(const std::string& consumer, DumpBudget* budget, Decoder* in, UnownedEntries* unowned,
                  StreamValue::Group* group) {
-  for (uint64_t left = GetRdbCount(in); left > 0; --left) {
+  for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left) {
     auto found = unowned->extract(StreamId::FromBytes(in->GetRaw(StreamId::kBytes)));
     if (found.empty()) return in->Fail();
     group->pending.emplace_back(std::move(found.mapped())).consumer = consumer;
+    budget->Count(consumer.size(), in);
   }
 }
 
-void GetConsumers(RdbForm form, Decoder* in, StreamValue::Group* group) {
+void GetConsumers(RdbForm form, DumpBudget* budget, Decoder* in, StreamValue::Group* group) {
   UnownedEntries unowned;
   for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left) {
     const PendingEntry pending{
@@ -200,13 +204,14 @@ void GetConsumers(RdbForm form, Decoder* in, StreamValue::Group* group) {
   }
   for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left) {
     const std::string name = GetRdbString(in);
+    budget->Count(name.size(), in);
     if (!group->consumers.emplace(name, in->GetU64()).second) in->Fail();
     if (form >= RdbForm::kStream3) in->GetU64();  // when it was last active
-    GetOwnedIds(name, in, &unowned, group);
+    GetOwnedIds(name, budget, in, &unowned, group);
   }
   // Entries that XNACK has released go to a consumer with an empty name.
   if (!unowned.empty()) group->consumers.try_emplace("", 0);
-  if (form >= RdbForm::kStream5) GetOwnedIds("", in, &unowned, group);
+  if (form >= RdbForm::kStream5) GetOwnedIds("", budget, in, &unowned, group);
   // So do entries without an owner, which Redis loads, too.
   for (auto& [id, pending] : unowned) group->pending.push_back(std::move(pending));
   std::sort(group->pending.begin(), group->pending.end(),
@@ -245,22 +250,24 @@ void PutRdbStream(const StreamValue& stream, const AfterElement& after_element, 
   }
 }
 
-StreamValue GetRdbStream(RdbForm form, const AfterElement& after_element, Decoder* in) {
+StreamValue GetRdbStream(RdbForm form, const AfterElement& after_element, DumpBudget* budget, Decoder* in) {
   StreamValue stream;
-  RdbStreamDecoder decoder;
+  RdbStreamDecoder decoder(*budget);
   for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left) {
     const size_t known = stream.entries.size();
     decoder.ReadNode(in, &stream);
-    for (size_t i = known; i < stream.entries.size(); ++i) after_element();
+    for (size_t i = known; i < stream.entries.size(); ++i)
+      AfterText(stream.entries[i].fields.size(), after_element);
   }
   decoder.ReadTail(form, in, &stream);
+  *budget = decoder.budget();
   if (decoder.flaws().lost_entries) in->Fail();
   return stream;
 }
 
 void RdbStreamDecoder::ReadNode(Decoder* in, StreamValue* stream) {
   const size_t known = stream->entries.size();
-  StreamNodeReader(in).AppendTo(&stream->entries);
+  StreamNodeReader(&budget_, in).AppendTo(&stream->entries);
   for (const StreamEntry& entry : std::span(stream->entries).subspan(known)) {
     flaws_.wrong_order |= entry.id < last_id_;
     first_id_ = length_ == 0 ? entry.id : std::min(first_id_, entry.id);
@@ -312,8 +319,9 @@ void RdbStreamDecoder::ReadTail(RdbForm form, Decoder* in, StreamValue* stream) 
   for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left) {
     const auto [group, is_new] = stream->groups.try_emplace(GetRdbString(in));
     if (!is_new) in->Fail();
+    budget_.Count(group->first.size(), in);
     group->second.position = ReadPosition(form, stream->state, in);
-    GetConsumers(form, in, &group->second);
+    GetConsumers(form, &budget_, in, &group->second);
   }
   if (form >= RdbForm::kStream4) SkipProducers(in);
 }

@@ -186,7 +186,9 @@ void Restore(CommandContext& context) {
   if (!ttl) return;
   if (*ttl < 0) return context.reply.Error("ERR Invalid TTL value, must be >= 0");
   if (!types::DumpIsSound(context.arg(3))) return context.reply.Error(kUnsound);
-  auto value = types::ReadDump(context.arg(3), BreaksOf(context));
+  types::DumpBudget budget(context.transaction.context().command_bytes_max);
+  auto value = types::ReadDump(context.arg(3), BreaksOf(context), &budget);
+  if (!context.transaction.MayChange(budget.bytes())) return;
   if (!value) return context.reply.Error(WhyUnreadable(context.arg(3)));
   if (options.adds_groups) return RestoreGroups(context, *value);
   if (value->type == KeyType::kStream && !MayCreateStream(context)) return;
