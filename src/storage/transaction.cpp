@@ -158,8 +158,12 @@ void Transaction::ForgetTouched() {
 }
 
 void Transaction::ForgetUnchanged() {
-  ForgetPeeked();
   attached_.reset();
+  ForgetReads();
+}
+
+void Transaction::ForgetReads() {
+  ForgetPeeked();
   for (auto next = touched_.begin(); next != touched_.end(); MayTakeBreak()) {
     if (const auto row = next++; !row->second.differs) Forget(row);
   }

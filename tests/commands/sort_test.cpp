@@ -57,6 +57,24 @@ TEST_F(SortTest, LargeSourceTakesSeveralTurnsAndLosesNoPatternKey) {
             Bulks(std::vector<std::string>(kMembers, "x")));
 }
 
+TEST_F(SortTest, FirstPagesOfALongListAreThoseOfTheWholeSort) {
+  std::vector<std::string> elements;
+  for (int i = 0; i < 200; ++i) {
+    const std::string& element = elements.emplace_back(std::to_string(i * 37 % 200));
+    Run({"rpush", "list", element});
+    Run({"set", "weight_" + element, element.substr(element.size() - 1)});
+  }
+  for (const bool descends : {false, true}) {
+    std::vector<std::string> sorted = elements;
+    std::ranges::stable_sort(sorted, [&](const std::string& a, const std::string& b) {
+      return descends ? b.back() < a.back() : a.back() < b.back();
+    });
+    EXPECT_EQ(Run({"sort", "list", "by", "weight_*", "alpha", descends ? "desc" : "asc", "limit", "3", "20"}),
+              Bulks({sorted.begin() + 3, sorted.begin() + 23}));
+  }
+  EXPECT_EQ(Run({"sort", "list", "limit", "0", "0"}), Bulks({}));
+}
+
 TEST_F(SortTest, NamesOfPatternKeysCountTowardTheLimitOfARequest) {
   for (int i = 0; i < 100; ++i) Run({"sadd", "source", std::to_string(i)});
   cluster_.dispatcher().environment().request_bytes_max = 50'000;

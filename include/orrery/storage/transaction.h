@@ -134,6 +134,8 @@ class Transaction {
   void NextCommand();
   /// Frees the rows that were only read or attached. REQUIRES: the command has ended.
   void ForgetUnchanged();
+  /// Frees the rows that were only read. References to them become invalid.
+  void ForgetReads();
   /// The number of calls of NextCommand.
   uint64_t command_index() const { return command_index_; }
   /// For the command's random choices. Unless it is set, it comes from the event's dot and time.

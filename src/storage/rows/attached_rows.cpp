@@ -48,16 +48,33 @@ std::vector<AttachedRows::KeyAndRow> AttachedRows::Merge(std::vector<Run> runs, 
   return merged;
 }
 
-std::optional<std::string_view> AttachedRows::Find(std::string_view row_key) const {
-  const auto found = std::ranges::lower_bound(sorted_, row_key, {}, &KeyAndRow::first);
-  return found != sorted_.end() && found->first == row_key ? std::optional(found->second) : std::nullopt;
+// A command asks several times about one key, and often goes through rows in order.
+AttachedRows::Run AttachedRows::From(std::string_view row_key) const {
+  const auto is_before = [row_key](const KeyAndRow& row) { return row.first < row_key; };
+  const Run all(sorted_);
+  const size_t first = last_found_ - std::min<size_t>(last_found_, 1);
+  const Run near = all.subspan(first, std::min<size_t>(3, all.size() - first));
+  const bool is_near = !near.empty() && is_before(near.front()) && !is_before(near.back());
+  const Run searched = is_near ? near : all;
+  last_found_ =
+      static_cast<size_t>(std::to_address(std::ranges::partition_point(searched, is_before)) - all.data());
+  return all.subspan(last_found_);
 }
 
+std::optional<std::string_view> AttachedRows::Find(std::string_view row_key) const {
+  const Run rest = From(row_key);
+  return !rest.empty() && rest.front().first == row_key ? std::optional(rest.front().second) : std::nullopt;
+}
+
+// Most keys have few rows, so the search for their end begins with short steps.
 std::span<const AttachedRows::KeyAndRow> AttachedRows::Under(std::string_view prefix,
                                                              std::string_view from) const {
-  const auto first = std::ranges::lower_bound(sorted_, std::max(prefix, from), {}, &KeyAndRow::first);
   const auto is_under = [prefix](const KeyAndRow& row) { return row.first.starts_with(prefix); };
-  return {first, std::partition_point(first, sorted_.end(), is_under)};
+  const Run rest = From(std::max(prefix, from));
+  size_t bound = 1;
+  while (bound < rest.size() && is_under(rest[bound])) bound *= 8;
+  const Run searched = rest.first(std::min(bound, rest.size()));
+  return {searched.begin(), std::ranges::partition_point(searched, is_under)};
 }
 
 }  // namespace orrery::storage

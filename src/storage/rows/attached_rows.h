@@ -27,9 +27,12 @@ class AttachedRows {
   using Run = std::span<const KeyAndRow>;
 
   static std::vector<KeyAndRow> Merge(std::vector<Run> runs, const AfterPiece& after_row);
+  /// The rows whose keys are not less than this one.
+  Run From(std::string_view row_key) const;
 
   EncodedRows memory_;
   std::vector<KeyAndRow> sorted_;
+  mutable size_t last_found_ = 0;  ///< the index at which the last result of From began
 };
 
 }  // namespace orrery::storage

@@ -91,11 +91,12 @@ Texts Unsorted(CommandContext& context, const CollectionKey& key, const Window& 
   return wanted;
 }
 
-// The value that the pattern refers to for this element, if any.
+// The value that the pattern refers to for this element, if any. Views of other keys become invalid.
 std::optional<std::string> LookUp(CommandContext& context, std::string_view pattern,
                                   const std::string& element) {
   if (pattern == "#") return element;
   if (!NamesKeys(pattern)) return std::nullopt;
+  context.transaction.ForgetReads();  // or it would keep a row for each element
   const PatternKey named = KeyOfPattern(pattern, element);
   if (!named.field.empty()) {
     const HashKey hash(&context.transaction, context.db(), named.key);
@@ -171,11 +172,20 @@ class TextWeights {
 template <typename IsLess>
 Texts Sorted(const storage::Transaction& transaction, bool descending, const Window& window, Texts* elements,
              const IsLess& is_less) {
+  constexpr size_t kElementsPerPartlySorted = 8;
   std::vector<size_t> order(elements->size());
   std::iota(order.begin(), order.end(), size_t{0});
   const auto is_before = [&](size_t a, size_t b) { return descending ? is_less(b, a) : is_less(a, b); };
   size_t calls = 0;
-  std::stable_sort(order.begin(), order.end(), WithBreaks(transaction, &calls, is_before));
+  if (window.end < order.size() / kElementsPerPartlySorted) {
+    const auto keeps_ties_in_order = [&](size_t a, size_t b) {
+      return a < b ? !is_before(b, a) : is_before(a, b);
+    };
+    std::partial_sort(order.begin(), order.begin() + static_cast<ptrdiff_t>(window.end), order.end(),
+                      WithBreaks(transaction, &calls, keeps_ties_in_order));
+  } else {
+    std::stable_sort(order.begin(), order.end(), WithBreaks(transaction, &calls, is_before));
+  }
   Texts sorted;
   sorted.reserve(window.end - window.begin);
   for (size_t i = window.begin; i < window.end; ++i, transaction.MayTakeBreak())
