@@ -32,6 +32,7 @@ TEST(RowKeyTest, HasTheDocumentedBytes) {
   const std::string encoded = EncodeRowKey({3, "a\0b"s, RowTag::kHash, "field"});
   const std::string order = OrderPrefix(3, KeyOrder("a\0b"s));
   EXPECT_EQ(order.size(), 7u);
+  EXPECT_EQ(EncodeRowKey({}).size(), kRowKeyBytesMin);
   EXPECT_EQ(encoded, order + "a\0\xff"s + "b\0\x01\x02"s + "field");
   EXPECT_EQ(EncodeRowKey(0x1234, {3, "a\0b"s, RowTag::kHash, "field"}), "\x12\x34" + encoded);
   EXPECT_EQ(WithSlot(0x1234, encoded), SlotPrefix(0x1234) + encoded);

@@ -10,6 +10,7 @@
 
 #include "orrery/base/codec.h"
 #include "orrery/types/crc64.h"
+#include "orrery/types/list_position.h"
 #include "types/dumps/packed_list.h"
 
 namespace orrery::types {
@@ -242,6 +243,19 @@ TEST(DumpTest, ReadingStopsAtTheBudget) {
   }
 }
 
+TEST(DumpTest, BudgetCountsTheRowsThatTheElementsBecome) {
+  const auto bytes_of = [](KeyType type) {
+    DumpBudget budget(SIZE_MAX, /*key_bytes=*/100);
+    const AfterElement no_breaks = [] {};
+    EXPECT_TRUE(ReadDump(WriteDump({type, {}, {"a", "bc", "d", "ef"}, {}}), no_breaks, &budget));
+    return budget.bytes();
+  };
+  constexpr size_t kRowBytes = storage::kRowKeyBytesMin + 100;
+  EXPECT_EQ(bytes_of(KeyType::kHash), 2 * kRowBytes + 6);
+  EXPECT_EQ(bytes_of(KeyType::kSet), 4 * kRowBytes + 6);
+  EXPECT_EQ(bytes_of(KeyType::kList), 4 * (kRowBytes + kListPositionBytesMin) + 6);
+}
+
 TEST(PackedListTest, ListpacksAreCheckedToTheLastByte) {
   EXPECT_EQ(ReadListpack(Listpack("\x81"
                                   "a\x02\x05\x01",
@@ -276,6 +290,8 @@ TEST(PackedListTest, IntsetsAscend) {
   EXPECT_FALSE(ReadIntset(intset(3, 1, "\x05\x00\x00"s)));
   EXPECT_FALSE(ReadIntset(intset(2, 3, "\x05\x00"s)));
   EXPECT_FALSE(ReadIntset(intset(8, 0x20000001, "12345678")));
+  constexpr uint32_t kTooMany = (1 << 24) + 1;
+  EXPECT_FALSE(ReadIntset(intset(2, kTooMany, std::string(size_t{2} * kTooMany, '\0'))));
 }
 
 }  // namespace

@@ -15,6 +15,10 @@ Dot DotOf(uint64_t node, uint64_t counter) {
   return {{NodeId{node << 40}, 1'700'000'000'000}, counter};
 }
 
+TEST(ListPositionTest, ShortestOneHasTheStatedSize) {
+  EXPECT_EQ(PositionBetween({}, {}, Dot()).value().size(), kListPositionBytesMin);
+}
+
 TEST(ListPositionTest, AMillionPushesAtAnEndStayShort) {
   std::string first = *PositionBetween({}, {}, DotOf(1, 1));
   std::string last = first;

@@ -59,6 +59,8 @@ std::string WithSlot(SlotId slot, std::string_view row_key);
 InlineBytes StoredTagPrefix(SlotId slot, uint8_t db, std::string_view key, RowTag tag);
 
 inline constexpr size_t kSlotPrefixBytes = 2;
+/// Of the encoded form, besides the key and the element.
+inline constexpr size_t kRowKeyBytesMin = 10;
 
 /// The inverse of SlotPrefix. For a key that begins with no slot, it may be kSlotCount or more. Bytes that
 /// are missing from a short key count as 0.

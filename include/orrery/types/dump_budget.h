@@ -4,18 +4,20 @@
 #include <cstdint>
 
 #include "orrery/base/codec.h"
+#include "orrery/storage/row_key.h"
 
 namespace orrery::types {
 
 /// Limits the value that is read from a dump. Compression and shared names let a few MB describe many GB.
 class DumpBudget {
  public:
-  explicit DumpBudget(size_t bytes_max = SIZE_MAX) : bytes_max_(bytes_max) {}
+  /// key_bytes: the length of the name under which the value will be stored.
+  explicit DumpBudget(size_t bytes_max = SIZE_MAX, size_t key_bytes = 0)
+      : bytes_max_(bytes_max), bytes_per_row_(storage::kRowKeyBytesMin + key_bytes) {}
 
-  /// Counts a text of the value. Beyond the limit, it fails the decoder.
-  void Count(size_t text_bytes, Decoder* in) {
-    constexpr size_t kRowKeyShareMin = 8;  // a row has at most two texts
-    bytes_ += text_bytes + kRowKeyShareMin;
+  /// Counts an element, which becomes a row. Beyond the limit, it fails the decoder.
+  void Count(size_t element_bytes, Decoder* in) {
+    bytes_ += bytes_per_row_ + element_bytes;
     if (bytes_ > bytes_max_) in->Fail();
   }
   /// Storing what was counted would write at least so much.
@@ -23,6 +25,7 @@ class DumpBudget {
 
  private:
   size_t bytes_max_;
+  size_t bytes_per_row_;
   size_t bytes_ = 0;
 };
 

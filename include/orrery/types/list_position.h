@@ -26,6 +26,8 @@ namespace orrery::types {
 ///     number  128 + n (1 byte), then n bytes, big-endian. If negative: 128 - n, then the complement of the
 ///             absolute value
 
+inline constexpr size_t kListPositionBytesMin = 11;
+
 /// Returns a position between two others. A missing neighbor means that end of the list. dot: the event that
 /// inserts the element. Returns nullopt if a neighbor is not a valid position. REQUIRES: before < after if
 /// both are given.

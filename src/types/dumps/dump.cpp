@@ -7,6 +7,7 @@
 #include "orrery/base/codec.h"
 #include "orrery/base/pausing_less.h"
 #include "orrery/types/crc64.h"
+#include "orrery/types/list_position.h"
 #include "orrery/types/rdb_codec.h"
 #include "orrery/types/rdb_value.h"
 #include "orrery/types/stream_dump.h"
@@ -165,15 +166,18 @@ std::optional<DumpValue> ReadDump(std::string_view dump, const AfterElement& aft
   if (!decoder) return std::nullopt;
   DumpValue value;
   value.type = decoder->type();
-  const auto count = [&](std::string_view text) {
-    budget->Count(text.size(), &in);
-    AfterText(text.size(), after_element);
+  const size_t position_bytes = value.type == KeyType::kList ? kListPositionBytesMin : 0;
+  const auto count = [&](size_t bytes) {
+    budget->Count(position_bytes + bytes, &in);
+    AfterText(bytes, after_element);
   };
+  const bool is_hash = value.type == KeyType::kHash;
   for (uint64_t left = decoder->ReadHead(&in); left > 0 && in.ok(); --left, after_element()) {
     const size_t elements = value.elements.size(), members = value.scored.size();
     decoder->ReadRecord(&in, &value);
-    for (const std::string& element : std::span(value.elements).subspan(elements)) count(element);
-    for (const ScoredMember& scored : std::span(value.scored).subspan(members)) count(scored.member);
+    for (size_t i = elements; i < value.elements.size(); i += is_hash ? 2 : 1)
+      count(value.elements[i].size() + (is_hash ? value.elements[i + 1].size() : 0));
+    for (const ScoredMember& scored : std::span(value.scored).subspan(members)) count(scored.member.size());
   }
   if (!in.done()) return std::nullopt;
   if (MakesSense(value, after_element)) return value;

@@ -214,7 +214,7 @@ std::optional<Entries> ReadIntset(std::string_view bytes) {
   const uint32_t width = in.GetU32();
   const uint32_t count = in.GetU32();
   if (!in.ok() || (width != 2 && width != 4 && width != 8)) return std::nullopt;
-  if (in.remaining() != uint64_t{width} * count) return std::nullopt;
+  if (in.remaining() != uint64_t{width} * count || count > kEntriesMax) return std::nullopt;
   std::vector<int64_t> values(count);
   for (int64_t& value : values) value = GetInteger(&in, width);
   // Redis does not check the order.

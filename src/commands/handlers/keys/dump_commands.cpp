@@ -186,7 +186,7 @@ void Restore(CommandContext& context) {
   if (!ttl) return;
   if (*ttl < 0) return context.reply.Error("ERR Invalid TTL value, must be >= 0");
   if (!types::DumpIsSound(context.arg(3))) return context.reply.Error(kUnsound);
-  types::DumpBudget budget(context.transaction.context().command_bytes_max);
+  types::DumpBudget budget(context.transaction.context().command_bytes_max, context.arg(1).size());
   auto value = types::ReadDump(context.arg(3), BreaksOf(context), &budget);
   if (!context.transaction.MayChange(budget.bytes())) return;
   if (!value) return context.reply.Error(WhyUnreadable(context.arg(3)));
