@@ -57,6 +57,22 @@ TEST_F(SortTest, LargeSourceTakesSeveralTurnsAndLosesNoPatternKey) {
             Bulks(std::vector<std::string>(kMembers, "x")));
 }
 
+TEST_F(SortTest, TurnsMayEndBetweenThePatternsOfAnElement) {
+  const std::string padding(400'000, '.');
+  std::vector<std::string> expected;
+  for (const std::string element : {"1", "2"}) {
+    Run({"rpush", "list", element});
+    for (const std::string pattern : {"a", "b", "c", "d", "e"})
+      Run({"set", padding + pattern + element, expected.emplace_back(pattern + element)});
+  }
+  const std::string a = padding + "a*", b = padding + "b*", c = padding + "c*", d = padding + "d*",
+                    e = padding + "e*";
+  for (const std::string_view count : {"2", "-1"}) {  // a page, and no page
+    EXPECT_EQ(Run({"sort", "list", "limit", "0", count, "get", a, "get", b, "get", c, "get", d, "get", e}),
+              Bulks(expected));
+  }
+}
+
 TEST_F(SortTest, FirstPagesOfALongListAreThoseOfTheWholeSort) {
   std::vector<std::string> elements;
   for (int i = 0; i < 200; ++i) {

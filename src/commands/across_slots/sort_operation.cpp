@@ -121,19 +121,6 @@ void SortOperation::FetchSource(const CommandSpec& spec, Args args, const SortAr
   FetchAll({1, build, take, [this] { NameKeys(); }});
 }
 
-void SortOperation::NameKeys() {
-  constexpr size_t kKeysPerTurn = 1024;
-  const size_t last_byte_of_turn = named_bytes_ + kReplyBytesPerTurn;
-  for (size_t keys = 0; !patterns_.empty() && *next_row_ != FetchedRows::end(); ++*next_row_) {
-    if (keys >= kKeysPerTurn || named_bytes_ > last_byte_of_turn) return InNextTurn([this] { NameKeys(); });
-    keys += patterns_.size();
-    const auto [row_key, row] = **next_row_;
-    if (const auto element = ElementIn(row_key, row); element && !AddNamedBy(*element)) return;
-  }
-  if (source_slot_ != home_request_.slot) home_request_.attachments = std::move(source_rows_);
-  FetchNamed();
-}
-
 void SortOperation::OnPageChosen(std::string reply) {
   const auto elements = ParseTexts(reply);
   if (!elements) return Finish(IsError(reply) ? std::move(reply) : std::string(kMalformedReply));
@@ -141,25 +128,47 @@ void SortOperation::OnPageChosen(std::string reply) {
   patterns_ = std::move(page_->patterns);
   page_.reset();
   ForgetFetchedBytes();
-  for (const std::string_view element : *elements) {
-    home_request_.args.Append(element);
-    if (!AddNamedBy(element)) return;
+  named_bytes_ = 0;
+  next_arg_ = home_request_.args.size();
+  for (const std::string_view element : *elements) home_request_.args.Append(element);
+  NameKeys();
+}
+
+std::optional<std::string> SortOperation::NextElement() {
+  if (!next_row_) {
+    if (next_arg_ == home_request_.args.size()) return std::nullopt;
+    return std::string(home_request_.args[next_arg_++]);
   }
+  std::optional<std::string> element;
+  for (; !element && *next_row_ != FetchedRows::end(); ++*next_row_) {
+    const auto [row_key, row] = **next_row_;
+    element = ElementIn(row_key, row);
+  }
+  return element;
+}
+
+void SortOperation::NameKeys() {
+  constexpr size_t kWorkPerName = kReplyBytesPerTurn / 1024;  // as if it had so many more bytes
+  const size_t bytes_max = environment().request_bytes_max;
+  for (size_t work = 0; !patterns_.empty(); next_pattern_ = (next_pattern_ + 1) % patterns_.size()) {
+    if (work >= kReplyBytesPerTurn) return InNextTurn([this] { NameKeys(); });
+    if (next_pattern_ == 0) element_ = NextElement();
+    if (!element_) break;
+    work += kWorkPerName + patterns_[next_pattern_].size() + element_->size();
+    AddNamed(KeyOfPattern(patterns_[next_pattern_], *element_));
+    if (named_bytes_ > bytes_max) return Finish(replication::RequestTooLarge(bytes_max).reply);
+  }
+  if (next_row_ && source_slot_ != home_request_.slot) home_request_.attachments = std::move(source_rows_);
+  next_row_.reset();
   FetchNamed();
 }
 
-bool SortOperation::AddNamedBy(std::string_view element) {
+void SortOperation::AddNamed(PatternKey named) {
   constexpr size_t kBytesPerName = 96;  // of an entry in a set
-  const size_t bytes_max = environment().request_bytes_max;
-  for (const std::string& pattern : patterns_) {
-    PatternKey named = KeyOfPattern(pattern, element);
-    const SlotId slot = SlotOf(named.key);
-    const size_t bytes = named.key.size() + named.field.size() + kBytesPerName;
-    if (slot != home_request_.slot && named_[slot].emplace(std::move(named.key), named.field).second)
-      named_bytes_ += bytes;
-    if (named_bytes_ > bytes_max) return Finish(replication::RequestTooLarge(bytes_max).reply), false;
-  }
-  return true;
+  const SlotId slot = SlotOf(named.key);
+  const size_t bytes = named.key.size() + named.field.size() + kBytesPerName;
+  if (slot != home_request_.slot && named_[slot].emplace(std::move(named.key), named.field).second)
+    named_bytes_ += bytes;
 }
 
 void SortOperation::FetchNamed() {

@@ -44,10 +44,12 @@ class SortOperation final : public FetchingOperation {
 
   size_t FetchesAtOnce() const override { return share_.requests_max(); }
   void FetchSource(const CommandSpec& spec, Args args, const SortArguments& sort);
-  void NameKeys();
   void OnPageChosen(std::string reply);
-  /// Returns false if the names exceed the limit for a request. The operation has then finished.
-  bool AddNamedBy(std::string_view element);
+  /// Of the source's rows, or else of the page.
+  std::optional<std::string> NextElement();
+  /// Applies each pattern to each element, in as many turns as that takes.
+  void NameKeys();
+  void AddNamed(PatternKey named);
   void FetchNamed();
   void SubmitHomeRequest();
 
@@ -55,8 +57,11 @@ class SortOperation final : public FetchingOperation {
   replication::Request home_request_;
   SlotId source_slot_ = 0;
   FetchedRows source_rows_;
-  std::optional<FetchedRows::Iterator> next_row_;  ///< whose keys are not named yet
+  std::optional<FetchedRows::Iterator> next_row_;
+  size_t next_arg_ = 0;                 ///< the elements of a page are the last arguments of home_request_
+  std::optional<std::string> element_;  ///< whose keys are being named
   std::vector<std::string> patterns_;
+  size_t next_pattern_ = 0;
   std::map<SlotId, Named> named_;
   size_t named_bytes_ = 0;
   std::vector<SlotId> named_slots_;  ///< of the fetches

@@ -22,6 +22,7 @@
 #include "orrery/base/numbers.h"
 #include "orrery/types/element.h"
 #include "orrery/types/hash_type.h"
+#include "orrery/types/list_position.h"
 #include "orrery/types/list_type.h"
 #include "orrery/types/set_type.h"
 #include "orrery/types/zset_type.h"
@@ -259,15 +260,15 @@ void ReplyResults(CommandContext& context, const SortArguments& sort, const Text
   context.reply.Array(CountResults(sort, chosen));
   ForEachResult(context, sort, chosen, [&](const std::optional<std::string>& value) {
     value ? context.reply.BulkString(*value) : context.reply.Null();
-    return context.reply.MakeRoomFor(0);  // nulls count toward the limit, too
+    return context.reply.MakeRoomFor(0, 0);  // nulls count toward the limit, too
   });
 }
 
 // Replaces the destination, which may also be a source. Missing values become empty strings.
 void StoreResults(CommandContext& context, const SortArguments& sort, const Texts& chosen) {
-  constexpr size_t kRowKeyBytesMin = 20;  // besides the name of the list
   const std::string_view name = context.arg(sort.store_arg);
-  size_t bytes = CountResults(sort, chosen) * (name.size() + kRowKeyBytesMin);
+  size_t bytes =
+      CountResults(sort, chosen) * (storage::kRowKeyBytesMin + name.size() + types::kListPositionBytesMin);
   if (!context.transaction.MayChange(bytes)) return;
   Texts values;
   values.reserve(CountResults(sort, chosen));
