@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <bit>
 #include <string>
 #include <utility>
@@ -9,6 +10,7 @@
 namespace orrery::scripting {
 
 /// A string that a library function builds. It ends the script instead of growing beyond the memory limit.
+/// Any call may pause, so a text that is appended must not be garbage to Lua.
 class Output {
  public:
   explicit Output(lua_State* lua) : lua_(lua), all_bytes_(Interpreter::Of(lua).buffer_bytes()) {}
@@ -19,6 +21,7 @@ class Output {
   size_t size() const { return bytes_.size(); }
   void Append(std::string_view bytes) {
     CheckRoom(bytes.size());
+    if (bytes.size() > Interpreter::kPieceBytes) return CopyInPieces(bytes, &bytes_);
     bytes_.append(bytes);
   }
   void Append(char byte) {
@@ -34,14 +37,28 @@ class Output {
   }
   /// Like scripting::ChargeValue. It also counts the bytes since the last call.
   void ChargeValue() { scripting::ChargeValue(lua_, size() - std::exchange(charged_, size())); }
-  void Push() const { PushText(lua_, bytes_); }
+  void Push() const {
+    Interpreter& interpreter = Interpreter::Of(lua_);
+    if (!interpreter.PushInPieces(lua_, bytes_)) interpreter.RaiseIfEnded(lua_);
+  }
 
  private:
   void CheckRoom(size_t more) {
-    if (size() + more <= bytes_.capacity()) return;
+    if (size() + more > bytes_.capacity()) Grow(more);
+  }
+  void Grow(size_t more) {
     all_bytes_ += size() + more - counted_;
     counted_ = size() + more;
     Interpreter::Of(lua_).CheckBuffer(lua_, all_bytes_);
+    if (size() + more <= Interpreter::kPieceBytes) return;
+    std::string larger;
+    larger.reserve(std::max(2 * bytes_.capacity(), size() + more));
+    CopyInPieces(bytes_, &larger);
+    bytes_ = std::move(larger);
+  }
+  void CopyInPieces(std::string_view text, std::string* out) const {
+    Interpreter& interpreter = Interpreter::Of(lua_);
+    if (!interpreter.AppendInPieces(text, out)) interpreter.RaiseIfEnded(lua_);
   }
 
   lua_State* lua_;

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <cmath>
 
+#include "orrery/base/text.h"
 #include "scripting/bytes.h"
 #include "scripting/guard.h"
 #include "scripting/key_order.h"
@@ -78,6 +79,13 @@ class JsonEncoder {
 
   void EncodeString(std::string_view text) {
     out_.Append('"');
+    for (; text.size() > Interpreter::kPieceBytes; out_.ChargeValue())
+      EncodeCharacters(TakeFront(&text, Interpreter::kPieceBytes));
+    EncodeCharacters(text);
+    out_.Append('"');
+  }
+
+  void EncodeCharacters(std::string_view text) {
     size_t copied = 0;
     for (size_t i = 0; i < text.size(); ++i) {
       const auto c = static_cast<uint8_t>(text[i]);
@@ -87,7 +95,6 @@ class JsonEncoder {
       copied = i + 1;
     }
     out_.Append(text.substr(copied));
-    out_.Append('"');
   }
 
   void EncodeNumber(double number) {

@@ -219,6 +219,22 @@ TEST(EngineTest, EncodersPauseBetweenLongStrings) {
   }
 }
 
+TEST(EngineTest, EncodersPauseWithinALongString) {
+  const auto pauses_of = [](const std::string& source, std::string_view reply) {
+    Engine engine;
+    auto run = StartRun(engine, source, std::string(40'000'000, 'x') + "\n");
+    int pauses = 0;
+    while (run.Resume() == Step::kPaused) ++pauses;
+    EXPECT_EQ(run.reply(), reply) << source;
+    return pauses;
+  };
+  const int more = pauses_of("return #ARGV[1]", ":40000001\r\n") + 6;
+  EXPECT_GE(pauses_of("return cjson.encode(ARGV[1]):sub(-5)", "$5\r\nxx\\n\"\r\n"), more);
+  EXPECT_GE(pauses_of("return cmsgpack.unpack(cmsgpack.pack(ARGV[1])) == ARGV[1]", ":1\r\n"), more);
+  EXPECT_GE(pauses_of("return table.concat(ARGV) == ARGV[1]", ":1\r\n"), more);
+  EXPECT_GE(pauses_of("return struct.pack('c0', ARGV[1]) == ARGV[1]", ":1\r\n"), more);
+}
+
 TEST(EngineTest, BuffersOfPausedRunsShareTheMemoryLimit) {
   constexpr std::string_view kScript =
       "local t = {} for i = 1, 1e4 do t[i] = ARGV[1] end return #table.concat(t)";
