@@ -135,21 +135,32 @@ void ReplyWriter::Blob(char type, std::string_view bytes) {
   out_->append(bytes).append("\r\n", 2);
 }
 
-// Each growth copies the reply in one step, for which the loop's other clients wait. So the framing must not
-// cause one, and a huge reply grows by a large factor. The allocator counts all of it as used, but the kernel
-// gives no memory to untouched pages.
 bool ReplyWriter::Grow(size_t bytes, size_t framing_bytes) {
+  return MakeRoomInPieces(bytes, framing_bytes, nullptr);
+}
+
+// Each growth copies the reply. So the framing must not cause one, and a huge reply grows by a large factor.
+// The allocator counts all of it as used, but the kernel gives no memory to untouched pages.
+bool ReplyWriter::MakeRoomInPieces(size_t bytes, size_t framing_bytes, const AfterPiece& after_piece) {
   constexpr size_t kHugeBytes = size_t{4} << 20;
   constexpr size_t kFactor = 32;
   constexpr size_t kAheadBytesMax = size_t{1} << 30;
   const size_t size = out_->size();
   if (size + bytes > bytes_max_) bytes_max_ = 0;
   if (has_overflowed()) return false;
-  if (const size_t needed = size + bytes + framing_bytes; needed > out_->capacity()) {
-    const size_t ahead = std::min({kFactor * size, kAheadBytesMax, bytes_max_ - size - bytes});
-    out_->reserve(needed + (size < kHugeBytes ? 0 : ahead));
-  }
+  const size_t needed = size + bytes + framing_bytes;
+  if (needed <= out_->capacity()) return true;
+  if (size < kHugeBytes) return out_->reserve(needed), true;
+  may_grow_early_ = false;  // after_piece may call GrowIfNearlyFull
+  const size_t ahead = std::min({kFactor * size, kAheadBytesMax, bytes_max_ - size - bytes});
+  ReserveInPieces(out_, needed + ahead, after_piece);
+  may_grow_early_ = out_->capacity() < bytes_max_;
   return true;
+}
+
+void ReplyWriter::GrowIfNearlyFull(const AfterPiece& after_piece) {
+  constexpr size_t kRoomBytesMin = size_t{8} << 20;  // a command writes less between two breaks
+  if (may_grow_early_) MakeRoomInPieces(0, kRoomBytesMin, after_piece);
 }
 
 void ReplyWriter::InsertHeader(size_t position, char type, size_t n, const AfterPiece& after_piece) {

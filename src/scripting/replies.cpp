@@ -137,9 +137,10 @@ class ValueWriter {
  private:
   void WriteText(std::string_view text) {
     if (text.size() > Interpreter::kPieceBytes) {
-      return out_.BulkString(text.size(),
-                             [&](std::string* out) { goes_on_ = interpreter_.AppendInPieces(text, out); });
+      const auto append = [&](std::string* out) { goes_on_ = interpreter_.AppendInPieces(text, out); };
+      return out_.BulkString(text.size(), append, after_piece_);
     }
+    out_.GrowIfNearlyFull(after_piece_);
     out_.BulkString(text);
     goes_on_ = interpreter_.MayGoOnAfter(text.size());
   }
@@ -213,6 +214,7 @@ class ValueWriter {
 
   lua_State* lua_;
   Interpreter& interpreter_ = Interpreter::Of(lua_);
+  const AfterPiece after_piece_ = [this](size_t bytes) { goes_on_ = interpreter_.MayGoOnAfter(bytes); };
   resp::Protocol script_protocol_;
   size_t bytes_max_;
   resp::ReplyWriter& out_;

@@ -157,6 +157,11 @@ void Transaction::ForgetTouched() {
   for (; !touched_.empty(); MayTakeBreak()) Forget(touched_.begin());
 }
 
+void Transaction::Pause() const {
+  context_.breaks->Take();
+  if (after_break_ != nullptr) (*after_break_)();
+}
+
 void Transaction::ForgetUnchanged() {
   attached_.reset();
   ForgetReads();

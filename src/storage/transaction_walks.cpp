@@ -32,7 +32,7 @@ void Transaction::MayTakeBreakInWalk(std::string_view prefix, CheckedCursor* cur
   do {
     const std::optional<std::string> next = cursor->Valid() ? std::string(cursor->key()) : cursor->stop();
     cursor->Close();
-    context_.breaks->Take();
+    Pause();
     if (next) cursor->GoOnWith(store_->ScanPart(Table::kRows, stored_prefix, *next, SkipsUntilBreak()));
   } while (cursor->stop() && status_.ok() && !ORRERY_MUTATION("walks-end-at-their-second-stop"));
 }
@@ -56,7 +56,7 @@ template <typename OnBytes>
 void Transaction::WalkAttached(std::string_view prefix, std::string_view from, const OnBytes& on_bytes) {
   ++open_cursors_;
   for (const auto& [row_key, bytes] : attached_->Under(prefix, from)) {
-    if (IsBreakDueInWalk()) context_.breaks->Take();
+    if (IsBreakDueInWalk()) Pause();
     CountBytes(row_key.size() + bytes.size());
     if (!status_.ok() || !on_bytes(row_key, bytes)) break;
   }

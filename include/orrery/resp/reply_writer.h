@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "orrery/base/long_insert.h"
 
@@ -39,6 +40,11 @@ class ReplyWriter {
   bool MakeRoomFor(size_t bytes, size_t framing_bytes = kFramingBytesMax) {
     return out_->size() + bytes < std::min(bytes_max_, kLargeBytes) || Grow(bytes, framing_bytes);
   }
+  /// The same for a caller that can pause while the output is copied.
+  bool MakeRoomInPieces(size_t bytes, size_t framing_bytes, const AfterPiece& after_piece);
+  /// Makes room in advance if a huge output is nearly full. Call it often where the command can pause, so
+  /// that the output need not grow where it cannot.
+  void GrowIfNearlyFull(const AfterPiece& after_piece);
 
   /// Replaces line breaks in the text with blanks, so that text quoted from a client cannot forge a reply.
   /// So does Error.
@@ -57,11 +63,13 @@ class ReplyWriter {
   void BulkString(std::string_view bytes) { Blob('$', bytes); }
   /// For a large string that is not in one piece. append(std::string*) must add exactly that many bytes.
   template <typename Append>
-  void BulkString(size_t bytes, const Append& append) {
-    if (!MakeRoomFor(bytes)) return;
+  void BulkString(size_t bytes, const Append& append, const AfterPiece& after_piece) {
+    if (!MakeRoomInPieces(bytes, kFramingBytesMax, after_piece)) return;
     Header('$', static_cast<int64_t>(bytes));
     out_->reserve(out_->size() + bytes + 2);  // or the line end would copy the string
+    const bool may_grow_early = std::exchange(may_grow_early_, false);  // append may keep a pointer
     append(out_);
+    may_grow_early_ = may_grow_early;
     out_->append("\r\n");
   }
   void BulkInteger(int64_t value);
@@ -106,6 +114,7 @@ class ReplyWriter {
 
   std::string* out_;
   Protocol protocol_;
+  bool may_grow_early_ = false;  ///< the room in the output is a guess at what will come
   size_t bytes_max_ = SIZE_MAX;
 };
 

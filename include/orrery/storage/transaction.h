@@ -152,7 +152,7 @@ class Transaction {
 
   /// Call this for each element of a long loop that does not otherwise use the transaction.
   void MayTakeBreak() const {
-    if (IsBreakDue() && open_cursors_ == 0) context_.breaks->Take();
+    if (IsBreakDue() && open_cursors_ == 0) Pause();
   }
 
   void MayTakeBreakAfter(size_t bytes) const {
@@ -170,7 +170,12 @@ class Transaction {
   }
   /// For long work that has few rows. Does nothing unless can_take_break().
   void TakeBreak() const {
-    if (can_take_break()) context_.breaks->Take();
+    if (can_take_break()) Pause();
+  }
+  /// The task runs after each break, and may take further ones from Context::breaks. It may be null. Returns
+  /// the earlier one.
+  const std::function<void()>* AfterEachBreak(const std::function<void()>* task) {
+    return std::exchange(after_break_, task);
   }
 
   const Context& context() const { return context_; }
@@ -366,6 +371,7 @@ class Transaction {
   void CountReadAgain(const causality::Row& row) const {
     if (context_.breaks != nullptr) context_.breaks->CountBytes(row.PayloadBytes());
   }
+  void Pause() const;
   bool IsBreakDueInWalk() const;
   size_t SkipsUntilBreak() const;
   void MayTakeBreakInWalk(std::string_view prefix, CheckedCursor* cursor) const;
@@ -411,6 +417,7 @@ class Transaction {
   uint64_t places_given_ = 0;
   uint32_t open_cursors_ = 0;
   Context context_;
+  const std::function<void()>* after_break_ = nullptr;
   TouchedRows touched_;
   // A command usually reads, clears and writes one row in succession. Null after entries were erased.
   std::pair<const std::string, TouchedRow>* last_loaded_ = nullptr;

@@ -139,7 +139,12 @@ void Executor::Execute(const replication::Request& request, storage::Transaction
   resp::ReplyWriter writer(reply, static_cast<resp::Protocol>(request.resp));
   const size_t start = writer.Position();
   const bool has_own_transaction = transaction->command_index() == 0;
+  const std::function<void()> grow_reply = [&writer, breaks = transaction->context().breaks] {
+    writer.GrowIfNearlyFull([breaks](size_t bytes) { breaks->AfterRow(bytes); });
+  };
+  const auto* const of_outer_command = transaction->AfterEachBreak(&grow_reply);
   Run(request, transaction, writer);
+  transaction->AfterEachBreak(of_outer_command);
   if (!writer.has_overflowed()) return;
   // The client would never see what it has popped.
   const bool is_undone = has_own_transaction && transaction->changed();
