@@ -165,7 +165,7 @@ void ReplyWriter::GrowIfNearlyFull(const AfterPiece& after_piece) {
 
 void ReplyWriter::InsertHeader(size_t position, char type, size_t n, const AfterPiece& after_piece) {
   char header[kHeaderMax];
-  InsertInPieces(out_, position, {header, FormatHeader(type, static_cast<int64_t>(n), header)}, after_piece);
+  InsertRaw(position, {header, FormatHeader(type, static_cast<int64_t>(n), header)}, after_piece);
 }
 
 }  // namespace orrery::resp

@@ -99,6 +99,9 @@ class ReplyWriter {
   void InsertArray(size_t position, size_t n, const AfterPiece& after_piece = nullptr);
   void InsertMap(size_t position, size_t pairs, const AfterPiece& after_piece = nullptr);
   void InsertSet(size_t position, size_t n);
+  void InsertRaw(size_t position, std::string_view bytes, const AfterPiece& after_piece) {
+    InsertInPieces(out_, position, bytes, after_piece);
+  }
   /// Takes back all that was written after this Position().
   void Rewind(size_t position) { out_->resize(position); }
 

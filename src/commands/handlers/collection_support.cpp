@@ -105,16 +105,16 @@ void ReplyScan(CommandContext& context, const types::CollectionKey& key) {
   ScanOptions options{.order = *cursor, .names_only = type == KeyType::kSet};
   if (!TypeFits(context, key, type)) return;
   if (key.exists() && !ParseScanOptions(context, type, &options)) return;
-  std::string page, scratch;
-  resp::ReplyWriter writer(&page, context.reply.protocol());
+  std::string scratch;
+  const size_t start = context.reply.Position();
   uint64_t shown = 0, next_cursor = 0;
   const auto matches = [&](std::string_view element) {
     return options.pattern == "*" || GlobMatches(options.pattern, element);
   };
   const auto show = [&](std::string_view element, std::string_view value) {
     ++shown;
-    writer.BulkString(element);
-    if (!options.names_only) writer.BulkString(value);
+    context.reply.BulkString(element);
+    if (!options.names_only) context.reply.BulkString(value);
   };
   // A scan that has begun in pages goes on in pages, so that no element comes twice.
   if (*cursor == 0 && key.exists() && IsCompact(key)) {
@@ -126,10 +126,12 @@ void ReplyScan(CommandContext& context, const types::CollectionKey& key) {
       if (matches(element)) show(element, ValueOrScore(type, row, &scratch));
     });
   }
-  context.reply.Array(2);
-  context.reply.BulkString(std::to_string(next_cursor));
-  context.reply.Array(options.names_only ? shown : 2 * shown);
-  context.reply.Raw(page);
+  std::string head;
+  resp::ReplyWriter writer(&head);
+  writer.Array(2);
+  writer.BulkString(std::to_string(next_cursor));
+  writer.Array(options.names_only ? shown : 2 * shown);
+  context.reply.InsertRaw(start, head, BreaksInPieces(context));
 }
 
 std::optional<int64_t> SampleCountArg(CommandContext& context, size_t arg, bool two_replies_each) {
