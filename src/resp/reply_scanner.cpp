@@ -1,5 +1,8 @@
 #include "orrery/resp/reply_scanner.h"
 
+#include <algorithm>
+#include <utility>
+
 namespace orrery::resp {
 
 ReplyScanner::Outcome ReplyScanner::Scan(std::string_view input) {
@@ -24,12 +27,12 @@ ReplyScanner::Outcome ReplyScanner::Scan(std::string_view input) {
   return Outcome::kComplete;
 }
 
-ElementWalker::ElementWalker(std::string_view reply, ReplyLimits limits) : rest_(reply), limits_(limits) {
+ElementWalker::ElementWalker(std::string_view reply, ReplyLimits limits) : rest_(reply), scanner_(limits) {
   ReplyTokenReader reader;
   ReplyToken token;
   uint64_t skipped = 0;  // elements of attributes that are still to come
   while (true) {
-    if (reader.Read(rest_, limits_, &token) != ReplyTokenReader::Outcome::kDone) return;
+    if (reader.Read(rest_, limits, &token) != ReplyTokenReader::Outcome::kDone) return;
     if (skipped == 0 && token.type != '|') break;
     if (token.type != '|') --skipped;
     skipped += token.count;
@@ -41,15 +44,22 @@ ElementWalker::ElementWalker(std::string_view reply, ReplyLimits limits) : rest_
   rest_.remove_prefix(token.bytes);
 }
 
+bool ElementWalker::ScanAhead(size_t bytes) {
+  if (left_ == 0 || has_found_next_) return true;
+  scanned_bytes_ += std::min(bytes, rest_.size() - scanned_bytes_);
+  const ReplyScanner::Outcome outcome = scanner_.Scan(rest_.substr(0, scanned_bytes_));
+  if (outcome == ReplyScanner::Outcome::kIncomplete && scanned_bytes_ < rest_.size()) return false;
+  has_found_next_ = outcome == ReplyScanner::Outcome::kComplete;
+  if (!has_found_next_) left_ = 0;
+  return true;
+}
+
 std::optional<std::string_view> ElementWalker::Next() {
-  if (left_ == 0) return std::nullopt;
-  ReplyScanner scanner(limits_);
-  if (scanner.Scan(rest_) != ReplyScanner::Outcome::kComplete) {
-    left_ = 0;
-    return std::nullopt;
-  }
+  ScanAhead(SIZE_MAX);
+  if (!std::exchange(has_found_next_, false)) return std::nullopt;
   --left_;
-  const std::string_view element = rest_.substr(0, scanner.reply_bytes());
+  scanned_bytes_ = 0;
+  const std::string_view element = rest_.substr(0, scanner_.reply_bytes());
   rest_.remove_prefix(element.size());
   return element;
 }

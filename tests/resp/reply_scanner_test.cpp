@@ -76,6 +76,23 @@ TEST(ElementWalkerTest, YieldsElementsAsTheyAre) {
   EXPECT_TRUE(Elements("*0\r\n").empty());
 }
 
+TEST(ElementWalkerTest, ScansAheadInStepsOfAnySize) {
+  const std::string first = "*3\r\n$5\r\nhello\r\n+a line\r\n:12345\r\n", second = "$2\r\nab\r\n";
+  const std::string reply = "*3\r\n" + first + second + "$9\r\ncut";
+  for (size_t step = 1; step < reply.size(); ++step) {
+    ElementWalker walker(reply);
+    size_t steps = 1;
+    while (!walker.ScanAhead(step)) ++steps;
+    EXPECT_EQ(steps, (first.size() + step - 1) / step);
+    EXPECT_TRUE(walker.ScanAhead(step));
+    EXPECT_EQ(walker.Next(), first);
+    EXPECT_FALSE(walker.ScanAhead(1));
+    EXPECT_EQ(walker.Next(), second);
+    while (!walker.ScanAhead(step)) continue;
+    EXPECT_EQ(walker.Next(), std::nullopt);
+  }
+}
+
 TEST(ElementWalkerTest, RefusesRepliesThatAreNotAggregates) {
   for (const char* reply : {"-ERR no\r\n", "$1\r\na\r\n", "*-1\r\n", "_\r\n", "", "junk", "|1\r\n"}) {
     ElementWalker walker(reply);

@@ -59,10 +59,14 @@ class ElementWalker {
   uint64_t count() const { return count_; }
   /// The next element, or nullopt after the last one.
   std::optional<std::string_view> Next();
+  /// Does the work of Next in advance, for at most so many more bytes. Returns whether none is left.
+  bool ScanAhead(size_t bytes);
 
  private:
   std::string_view rest_;
-  ReplyLimits limits_;
+  ReplyScanner scanner_;
+  size_t scanned_bytes_ = 0;  ///< of rest_
+  bool has_found_next_ = false;
   char type_ = 0;
   bool is_aggregate_ = false;
   uint64_t count_ = 0;

@@ -136,22 +136,27 @@ void ExecOperation::OnBatchReply(std::string reply) {
 
 void ExecOperation::Continue() {
   const size_t last_of_turn = next_ + kCommandsPerTurn;
-  const size_t last_byte_of_turn = reply_.size() + commands::kReplyBytesPerTurn;
+  size_t bytes = 0;  // copied or scanned in this turn
   while (next_ < queue_.size() || !uncopied_.empty()) {
-    if (next_ == last_of_turn || reply_.size() >= last_byte_of_turn)
+    if (next_ == last_of_turn || bytes >= commands::kReplyBytesPerTurn)
       return worker_.loop().Post([self = shared_from_this()] { self->Continue(); });
     if (!uncopied_.empty()) {
-      resp::ReplyWriter(&reply_).Raw(TakeFront(&uncopied_, commands::kReplyBytesPerTurn));
+      const std::string_view piece = TakeFront(&uncopied_, commands::kReplyBytesPerTurn);
+      resp::ReplyWriter(&reply_).Raw(piece);
+      bytes += piece.size();
     } else if (const auto error = errors_.find(next_); error != errors_.end()) {
       AddReply(error->second, 0);
     } else if (!time_reply_.empty() && queue_.entry(next_).Is(commands::Role::kTime)) {
       AddReply(time_reply_, 0);
     } else if (IsNodeCommand(queue_.entry(next_), client_.session().face)) {
       return RunOnNode();
+    } else if (!statement_replies_->ScanAhead(commands::kReplyBytesPerTurn)) {
+      bytes += commands::kReplyBytesPerTurn;
     } else {
       PublishMessagesOf(next_statement_++);
-      AddReply(statement_replies_->Next().value_or("-ERR the command's reply is malformed\r\n"),
-               statement_us_);
+      const auto reply = statement_replies_->Next().value_or("-ERR the command's reply is malformed\r\n");
+      AddReply(reply, statement_us_);
+      bytes += reply.size();
     }
   }
   if (!std::exchange(has_flushed_, false)) return Answer();
