@@ -59,7 +59,7 @@ class ElementWalker {
   uint64_t count() const { return count_; }
   /// The next element, or nullopt after the last one.
   std::optional<std::string_view> Next();
-  /// Does the work of Next in advance, for at most so many more bytes. Returns whether none is left.
+  /// Scans up to `bytes` more of the next element. Returns whether Next can now return without scanning.
   bool ScanAhead(size_t bytes);
 
  private:

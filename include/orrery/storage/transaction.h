@@ -318,7 +318,7 @@ class Transaction {
   /// Whether a command has changed too much, which also sets status(). Whatever changes many rows must then
   /// stop, because each of them repeats the name of its key.
   bool is_overfull() const { return is_overfull_; }
-  /// For a command that first gathers what it will write, and knows that this has at least so many bytes.
+  /// For a command that first gathers what it will write, and knows a lower bound for its size.
   /// Returns false if that is too much. The transaction is then overfull.
   bool MayChange(size_t bytes);
   /// Counts a key that this command removes because it has expired.

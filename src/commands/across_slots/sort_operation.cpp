@@ -148,7 +148,7 @@ std::optional<std::string> SortOperation::NextElement() {
 }
 
 void SortOperation::NameKeys() {
-  constexpr size_t kWorkPerName = kReplyBytesPerTurn / 1024;  // as if it had so many more bytes
+  constexpr size_t kWorkPerName = kReplyBytesPerTurn / 1024;  // in bytes, besides its own
   const size_t bytes_max = environment().request_bytes_max;
   for (size_t work = 0; !patterns_.empty(); next_pattern_ = (next_pattern_ + 1) % patterns_.size()) {
     if (work >= kReplyBytesPerTurn) return InNextTurn([this] { NameKeys(); });
