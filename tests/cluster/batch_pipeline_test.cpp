@@ -81,6 +81,25 @@ TEST_P(PipelinedScriptsTest, TransactionsJoinThemInOrder) {
   EXPECT_LT(events() - events_before, kScripts) << "each transaction has had its own events";
 }
 
+// The entry node takes many turns for the first reply.
+TEST_P(PipelinedScriptsTest, LaterCommandsWaitForATransactionWithAHugeReply) {
+  constexpr size_t kDraws = 1'000'000;
+  ASSERT_EQ(client_.Run({"SADD", Key("set"), "a"}), "1");
+  SendAll({{"MULTI"},
+           {"SRANDMEMBER", Key("set"), "-" + std::to_string(kDraws)},
+           {"EXEC"},
+           {"MULTI"},
+           {"GET", "other"},
+           {"EXEC"},
+           {"CLIENT", "REPLY", "OFF"}});
+  for (const bool is_large : {true, false}) {
+    EXPECT_EQ(client_.Receive(), "OK");
+    EXPECT_EQ(client_.Receive(), "QUEUED");
+    ASSERT_EQ(client_.Receive().size() >= kDraws, is_large);
+  }
+  EXPECT_EQ(client_.Run({"CLIENT", "REPLY", "ON"}), "OK");
+}
+
 TEST_P(PipelinedScriptsTest, DoNotStartDuringAPauseOfWrites) {
   // The first script runs until it is killed, so the others are queued when the pause begins.
   ASSERT_TRUE(client_.Send({"EVAL", "while true do end", "0"}));

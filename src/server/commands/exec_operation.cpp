@@ -9,7 +9,6 @@
 #include "server/clients/monitor_feed.h"
 #include "server/clients/refusal_record.h"
 #include "server/commands/handler_tools.h"
-#include "server/scripts/batch_pipeline.h"
 
 namespace orrery::server {
 namespace {
@@ -71,11 +70,11 @@ void ExecOperation::PrepareBatch() {
 }
 
 void ExecOperation::StartInPipeline() {
-  BatchPipeline& pipeline = PipelineOf(&worker_, &client_);
+  pipeline_ = &PipelineOf(&worker_, &client_);
   for (size_t i = 0; i < queue_.size(); ++i) AddStatement(i);
   if (batch_.statements.empty()) return OnBatchReply("*0\r\n");
-  if (pipeline.empty()) HoldOutput();
-  pipeline.AddTransaction(
+  if (pipeline_->empty()) HoldOutput();
+  pipeline_->AddTransaction(
       std::move(batch_.statements), client_.session().caller(),
       [self = shared_from_this()](std::string reply) { self->OnBatchReply(std::move(reply)); });
 }
@@ -138,7 +137,7 @@ void ExecOperation::Continue() {
   const size_t last_of_turn = next_ + kCommandsPerTurn;
   size_t bytes = 0;  // copied or scanned in this turn
   while (next_ < queue_.size() || !uncopied_.empty()) {
-    if (next_ == last_of_turn || bytes >= commands::kReplyBytesPerTurn)
+    if ((next_ == last_of_turn || bytes >= commands::kReplyBytesPerTurn) && MayEndTurn())
       return worker_.loop().Post([self = shared_from_this()] { self->Continue(); });
     if (!uncopied_.empty()) {
       const std::string_view piece = TakeFront(&uncopied_, commands::kReplyBytesPerTurn);
@@ -161,6 +160,13 @@ void ExecOperation::Continue() {
   }
   if (!std::exchange(has_flushed_, false)) return Answer();
   worker_.bus().DropAllCachesThen([self = shared_from_this()] { self->Continue(); });
+}
+
+// The client's later commands must not overtake us.
+bool ExecOperation::MayEndTurn() {
+  if (pipeline_ == nullptr) return true;
+  if (pipeline_->TryDelay()) delayed_pipeline_ = pipeline_->shared_from_this();
+  return delayed_pipeline_ != nullptr;
 }
 
 void ExecOperation::PublishMessagesOf(size_t statement) {
@@ -202,7 +208,11 @@ void ExecOperation::AddReply(std::string_view reply, uint64_t duration_us) {
 }
 
 void ExecOperation::Answer() {
-  ticket_.Answer(std::move(has_only_batch_reply_ && !client_.session().replies_off ? batch_reply_ : reply_));
+  const auto answer = [this] {
+    ticket_.Answer(
+        std::move(has_only_batch_reply_ && !client_.session().replies_off ? batch_reply_ : reply_));
+  };
+  delayed_pipeline_ != nullptr ? delayed_pipeline_->EndDelay(answer) : answer();
 }
 
 }  // namespace orrery::server

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "orrery/resp/reply_scanner.h"
+#include "server/scripts/batch_pipeline.h"
 #include "server/scripts/script_resolver.h"
 #include "server/worker/server_call.h"
 
@@ -22,7 +23,7 @@ class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
   ExecOperation(Worker* worker, ClientConnection* client, CommandQueue queue, ReplyTicket ticket);
 
   void Start(WatchList watched);
-  /// REQUIRES: MultiState::IsPlain(). No command then runs on the node, so the EXEC ends with its batch.
+  /// REQUIRES: MultiState::IsPlain(). No command then runs on the node, so later ones may start early.
   void StartInPipeline();
 
  private:
@@ -32,6 +33,7 @@ class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
   bool RefuseWithoutRights(size_t index, commands::Args args);
   void OnBatchReply(std::string reply);
   void Continue();
+  bool MayEndTurn();
   void PublishMessagesOf(size_t statement);
   void RunOnNode();
   std::string WithinLimit(std::string node_reply);
@@ -42,6 +44,8 @@ class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
   ClientConnection& client_;
   CommandQueue queue_;
   ReplyTicket ticket_;
+  BatchPipeline* pipeline_ = nullptr;                ///< if the EXEC is a member of it
+  std::shared_ptr<BatchPipeline> delayed_pipeline_;  ///< the same, once it waits for our later turns
   // Until the batch has left.
   WatchList watched_;
   commands::Batch batch_;

@@ -138,13 +138,28 @@ void BatchPipeline::RunNext() {
 
 void BatchPipeline::OnReply(size_t count, std::string reply) {
   if (count == 1) {
+    lone_answer_ = LoneAnswer::kRunning;
     AnswerFirst(std::move(reply));
+    if (lone_answer_ == LoneAnswer::kDelayed) return;
+    lone_answer_ = LoneAnswer::kNone;
   } else if (resp::ElementWalker replies(reply, resp::kNoReplyLimits); replies.is_aggregate()) {
     for (size_t i = 0; i < std::min<uint64_t>(count, replies.count()); ++i)
       AnswerFirst(TakeReplyOf(queue_.front(), &replies));
   } else {
     OnGroupFailed(count, reply);
   }
+  RunNext();
+}
+
+bool BatchPipeline::TryDelay() {
+  if (lone_answer_ != LoneAnswer::kRunning) return false;
+  lone_answer_ = LoneAnswer::kDelayed;
+  return true;
+}
+
+void BatchPipeline::EndDelay(const std::function<void()>& answer) {
+  lone_answer_ = LoneAnswer::kNone;
+  answer();
   RunNext();
 }
 

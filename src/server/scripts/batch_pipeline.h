@@ -2,6 +2,7 @@
 
 #include <bitset>
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <memory>
@@ -36,7 +37,9 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
         await_pause_(std::move(await_pause)),
         recheck_(std::move(recheck)) {}
 
-  bool empty() const { return queue_.empty() && side_by_side_.empty(); }
+  bool empty() const {
+    return queue_.empty() && side_by_side_.empty() && lone_answer_ != LoneAnswer::kDelayed;
+  }
   bool is_full() const { return queue_.size() + side_by_side_.size() >= 2 * kGroupMax; }
   /// Calls done as CommandRunner::RunBatch does. may_overlap is only for ConfinedScripts.
   /// REQUIRES: all in the pipeline have the same caller.
@@ -45,12 +48,19 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   /// The same for the commands of an EXEC. REQUIRES: none of them is a script.
   void AddTransaction(std::vector<commands::Statement> statements, const Caller& caller,
                       CommandRunner::Done done);
+  /// For a `done` that needs more turns: its member counts as unanswered until EndDelay. Returns false if the
+  /// member has shared its batch, because the others get their replies at once.
+  bool TryDelay();
+  void EndDelay(const std::function<void()>& answer);
   /// The client is gone, so what has not started gets an empty reply instead.
   void Abandon() { is_abandoned_ = !empty(); }
 
  private:
   /// A longer batch would keep other clients from its slots for too long.
   static constexpr size_t kGroupMax = 32;
+
+  /// The state of the `done` of a member that had a batch of its own.
+  enum class LoneAnswer : uint8_t { kNone, kRunning, kDelayed };
 
   /// A script or a transaction.
   struct Member {
@@ -80,6 +90,7 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   std::deque<Member> queue_;          ///< waits until those have ended
   size_t singles_ = 0;  ///< how many of the first members run one by one, because their group has failed
   commands::BatchFailure failure_;
+  LoneAnswer lone_answer_ = LoneAnswer::kNone;
   bool is_running_ = false;
   bool is_abandoned_ = false;
 };
