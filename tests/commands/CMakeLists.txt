@@ -21,7 +21,7 @@ target_compile_definitions(command_slot_test PRIVATE ORRERY_LOOKUPS="${CMAKE_CUR
   ORRERY_KEY_EVENTS="${CMAKE_CURRENT_SOURCE_DIR}/key_events")
 
 orrery_test(command_batch_test
-  SOURCES slot_batch_test.cpp
+  SOURCES huge_reply_test.cpp slot_batch_test.cpp
   DEPS orrery_command_harness
   LABELS quick)
 
@@ -29,7 +29,7 @@ orrery_test(command_batch_test
 orrery_test(command_entry_test
   SOURCES blocking_test.cpp command_command_test.cpp command_keys_test.cpp command_table_test.cpp debug_commands_test.cpp dispatcher_test.cpp fake_cluster.cpp
           keyspace_test.cpp partial_write_test.cpp scan_test.cpp sort_test.cpp narrow_fetch_test.cpp split_gather_test.cpp split_lists_test.cpp
-          huge_reply_test.cpp stream_blocking_test.cpp
+          stream_blocking_test.cpp
   DEPS orrery_commands orrery_test_slot orrery_resp_values
   LABELS quick)
 

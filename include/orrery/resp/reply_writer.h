@@ -63,7 +63,7 @@ class ReplyWriter {
   void BulkString(std::string_view bytes) { Blob('$', bytes); }
   /// For a large string that is not in one piece. append(std::string*) must add exactly that many bytes.
   template <typename Append>
-  void BulkString(size_t bytes, const Append& append, const AfterPiece& after_piece) {
+  void BulkString(size_t bytes, const Append& append, const AfterPiece& after_piece = nullptr) {
     if (!MakeRoomInPieces(bytes, kFramingBytesMax, after_piece)) return;
     Header('$', static_cast<int64_t>(bytes));
     out_->reserve(out_->size() + bytes + 2);  // or the line end would copy the string

@@ -92,9 +92,9 @@ class SlotBatch {
   // Leaves room for the next replies, which would otherwise move a long one.
   void AddReply(std::string_view reply, resp::ReplyWriter* writer) const {
     constexpr size_t kPieceBytes = size_t{256} << 10;
-    if (reply.size() <= kPieceBytes) return writer->Raw(reply);
     const AfterPiece after_piece = [this](size_t bytes) { transaction_.MayTakeBreakAfter(bytes); };
-    if (!writer->MakeRoomInPieces(reply.size(), kPieceBytes, after_piece)) return;
+    if (!writer->MakeRoomInPieces(reply.size(), reply.size() > kPieceBytes ? kPieceBytes : 0, after_piece))
+      return;
     for (; reply.size() > kPieceBytes; after_piece(kPieceBytes)) writer->Raw(TakeFront(&reply, kPieceBytes));
     writer->Raw(reply);
   }

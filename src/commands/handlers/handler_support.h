@@ -115,12 +115,6 @@ inline AfterPiece BreaksInPieces(const CommandContext& context) {
   return [&transaction = context.transaction](size_t bytes) { transaction.MayTakeBreakAfter(bytes); };
 }
 
-/// append(std::string*) must add exactly that many bytes. It may take breaks, and so may this function.
-template <typename Append>
-void ReplyLongString(CommandContext& context, size_t bytes, const Append& append) {
-  context.reply.BulkString(bytes, append, BreaksInPieces(context));
-}
-
 /// Writes bulk strings, without a header. May take breaks.
 void ReplyEach(CommandContext& context, std::span<const std::string> values);
 

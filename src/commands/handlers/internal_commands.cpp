@@ -127,7 +127,7 @@ void ExportKeys(CommandContext& context) {
   Encoder out(&header);
   for (const uint64_t number : {next_order, encoded.keys, encoded.hidden_deadlines, encoded.bytes.size()})
     out.PutVarint(number);
-  ReplyLongString(context, header.size() + encoded.bytes.size(), [&](std::string* reply) {
+  context.reply.BulkString(header.size() + encoded.bytes.size(), [&](std::string* reply) {
     types::AppendInPieces(encoded.bytes, BreaksOf(context), &reply->append(header));
   });
 }

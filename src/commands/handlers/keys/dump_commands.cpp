@@ -64,8 +64,8 @@ void Dump(CommandContext& context) {
   if (!Finds(context, key)) return context.reply.Null();
   const DumpValue value = DumpValueOf(context, key, context.arg(1));
   const std::string dump = types::WriteDump(value, BreaksOf(context));
-  ReplyLongString(context, dump.size(),
-                  [&](std::string* out) { types::AppendInPieces(dump, BreaksOf(context), out); });
+  context.reply.BulkString(dump.size(),
+                           [&](std::string* out) { types::AppendInPieces(dump, BreaksOf(context), out); });
 }
 
 struct RestoreOptions {

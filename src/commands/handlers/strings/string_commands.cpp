@@ -96,8 +96,8 @@ void GetRange(CommandContext& context) {
   const int64_t end = std::min(std::max<int64_t>(*last < 0 ? size + *last : *last, 0), size - 1);
   if (begin > end || size == 0) return context.reply.BulkString("");
   const auto length = static_cast<uint64_t>(end - begin + 1);
-  ReplyLongString(context, length,
-                  [&](std::string* out) { key.AppendTo(static_cast<uint64_t>(begin), length, out); });
+  context.reply.BulkString(
+      length, [&](std::string* out) { key.AppendTo(static_cast<uint64_t>(begin), length, out); });
 }
 
 void SetRange(CommandContext& context) {

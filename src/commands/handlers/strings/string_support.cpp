@@ -15,8 +15,8 @@ using types::StringKey;
 void ReplyValue(CommandContext& context, const StringKey& key) {
   if (key.type() != KeyType::kString) return context.reply.Null();
   if (key.is_chunked())
-    return ReplyLongString(context, key.Length(),
-                           [&](std::string* out) { key.AppendTo(0, UINT64_MAX, out); });
+    return context.reply.BulkString(key.Length(),
+                                    [&](std::string* out) { key.AppendTo(0, UINT64_MAX, out); });
   std::string scratch;
   context.reply.BulkString(key.Show(&scratch));
 }
