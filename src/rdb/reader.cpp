@@ -139,7 +139,7 @@ class Reader::Parser {
     if (!scanner_.complete()) return false;
     Decoder in(rest().substr(0, scanned_));
     (this->*step_)(&in);
-    if (!in.ok()) Fail("the file is damaged");
+    if (!in.ok()) Fail(std::string(budget_.excess().empty() ? "the file is damaged" : budget_.excess()));
     ConsumeScanned();
     return status_.ok();
   }
@@ -273,7 +273,7 @@ class Reader::Parser {
 
   void OnTemplate(Decoder* in) {
     const uint64_t number = GetRdbLength(in);
-    templates_[number] = types::GetRdbStrings(in);
+    templates_[number] = types::GetRdbTemplate(&budget_, in);
     ExpectEntry();
   }
 
@@ -284,7 +284,7 @@ class Reader::Parser {
     is_in_key_ = true;
     if (std::exchange(has_metadata_, false))
       key_->Note(Item::Kind::kSkipped, "what a module has attached to a key");
-    value_ = types::RdbValueDecoder::For(form_, &templates_);
+    value_ = types::RdbValueDecoder::For(form_, &templates_, &budget_);
     if (value_) return Expect(value_->head_shape(), &Parser::OnValueHead);
     if (types::IsStreamForm(form_)) return Expect("l", &Parser::OnStreamHead);
     Expect(form_ == RdbForm::kArray ? "l[l]" : "l", &Parser::OnForeignValue);
@@ -327,7 +327,7 @@ class Reader::Parser {
   }
 
   void OnStreamHead(Decoder* in) {
-    stream_ = {};
+    stream_ = types::RdbStreamDecoder(&budget_);
     records_left_ = GetRdbLength(in);
     ContinueStream();
   }
@@ -397,12 +397,13 @@ class Reader::Parser {
   uint64_t deadline_ms_ = 0;   ///< of the next key
   bool has_metadata_ = false;  ///< the next key has some
   types::HashTemplates templates_;
+  types::DumpBudget budget_;  ///< without a limit for a whole value, which leaves in pieces
 
   RdbForm form_ = RdbForm::kString;
   std::optional<KeyCommands> key_;
   bool is_in_key_ = false;
   std::optional<types::RdbValueDecoder> value_;
-  types::RdbStreamDecoder stream_;
+  types::RdbStreamDecoder stream_{&budget_};
   uint64_t records_left_ = 0;
   types::DumpValue piece_;
   size_t piece_bytes_ = 0;

@@ -75,11 +75,11 @@ void ReplyWriter::BlobError(std::string_view text) {
 }
 
 void ReplyWriter::Null() {
-  out_->append(resp3() ? "_\r\n" : "$-1\r\n");
+  Raw(resp3() ? "_\r\n" : "$-1\r\n");
 }
 
 void ReplyWriter::NullArray() {
-  out_->append(resp3() ? "_\r\n" : "*-1\r\n");
+  Raw(resp3() ? "_\r\n" : "*-1\r\n");
 }
 
 bool ReplyWriter::Attribute(size_t pairs) {

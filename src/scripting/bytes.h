@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "orrery/base/long_insert.h"
 #include "scripting/interpreter.h"
 
 namespace orrery::scripting {
@@ -21,7 +22,7 @@ class Output {
   size_t size() const { return bytes_.size(); }
   void Append(std::string_view bytes) {
     CheckRoom(bytes.size());
-    if (bytes.size() > Interpreter::kPieceBytes) return CopyInPieces(bytes, &bytes_);
+    if (bytes.size() > Interpreter::kPieceBytes) return AppendInPieces(bytes);
     bytes_.append(bytes);
   }
   void Append(char byte) {
@@ -51,14 +52,15 @@ class Output {
     counted_ = size() + more;
     Interpreter::Of(lua_).CheckBuffer(lua_, all_bytes_);
     if (size() + more <= Interpreter::kPieceBytes) return;
-    std::string larger;
-    larger.reserve(std::max(2 * bytes_.capacity(), size() + more));
-    CopyInPieces(bytes_, &larger);
-    bytes_ = std::move(larger);
+    ReserveInPieces(&bytes_, std::max(2 * bytes_.capacity(), size() + more), [this](size_t bytes) {
+      Interpreter& interpreter = Interpreter::Of(lua_);
+      if (!interpreter.MayGoOnAfter(bytes)) interpreter.RaiseIfEnded(lua_);
+    });
   }
-  void CopyInPieces(std::string_view text, std::string* out) const {
+  void AppendInPieces(std::string_view text) {
     Interpreter& interpreter = Interpreter::Of(lua_);
-    if (!interpreter.AppendInPieces(text, out)) interpreter.RaiseIfEnded(lua_);
+    if (!interpreter.AppendInPieces(text, &bytes_)) interpreter.RaiseIfEnded(lua_);
+    charged_ += text.size();
   }
 
   lua_State* lua_;

@@ -126,9 +126,8 @@ TEST(DumpTest, LongElementsCountAsManyShortOnes) {
   size_t calls = 0;
   const std::string dump = WriteDump(list, [&] { ++calls; });
   EXPECT_GE(std::exchange(calls, 0), kElements * kKilobytes);
-  DumpBudget unlimited;
-  EXPECT_TRUE(ReadDump(
-      dump, [&] { ++calls; }, &unlimited));
+  DumpBudget unlimited(SIZE_MAX, 0, [&] { ++calls; });
+  EXPECT_TRUE(ReadDump(dump, &unlimited));
   EXPECT_GE(calls, kElements * kKilobytes);
 }
 
@@ -234,10 +233,8 @@ TEST(DumpTest, ReadingStopsAtTheBudget) {
     const std::string dump = WriteDump(value);
     ASSERT_LT(dump.size(), kTexts * kTextBytes / 10);
     DumpBudget enough((kTexts + 2) * kTextBytes), short_of_it(10 * kTextBytes);
-    EXPECT_TRUE(ReadDump(
-        dump, [] {}, &enough));
-    EXPECT_FALSE(ReadDump(
-        dump, [] {}, &short_of_it));
+    EXPECT_TRUE(ReadDump(dump, &enough));
+    EXPECT_FALSE(ReadDump(dump, &short_of_it));
     EXPECT_GT(short_of_it.bytes(), 10 * kTextBytes);
     EXPECT_LT(short_of_it.bytes(), 12 * kTextBytes);
   }
@@ -246,8 +243,7 @@ TEST(DumpTest, ReadingStopsAtTheBudget) {
 TEST(DumpTest, BudgetCountsTheRowsThatTheElementsBecome) {
   const auto bytes_of = [](KeyType type) {
     DumpBudget budget(SIZE_MAX, /*key_bytes=*/100);
-    const AfterElement no_breaks = [] {};
-    EXPECT_TRUE(ReadDump(WriteDump({type, {}, {"a", "bc", "d", "ef"}, {}}), no_breaks, &budget));
+    EXPECT_TRUE(ReadDump(WriteDump({type, {}, {"a", "bc", "d", "ef"}, {}}), &budget));
     return budget.bytes();
   };
   constexpr size_t kRowBytes = storage::kRowKeyBytesMin + 100;
@@ -256,7 +252,23 @@ TEST(DumpTest, BudgetCountsTheRowsThatTheElementsBecome) {
   EXPECT_EQ(bytes_of(KeyType::kList), 4 * (kRowBytes + kListPositionBytesMin) + 6);
 }
 
-TEST(PackedListTest, ListpacksAreCheckedToTheLastByte) {
+class PackedListTest : public testing::Test {
+ protected:
+  std::optional<Entries> ReadListpack(std::string_view bytes) { return types::ReadListpack(bytes, &budget_); }
+  std::optional<Entries> ReadIntset(std::string_view bytes) { return types::ReadIntset(bytes, &budget_); }
+
+  size_t calls_ = 0;
+  DumpBudget budget_{SIZE_MAX, 0, [this] { ++calls_; }};
+};
+
+TEST_F(PackedListTest, LongListpackTakesBreaksAndKeepsItsOrder) {
+  Entries entries;
+  for (int i = 0; i < 300'000; ++i) entries.push_back(std::to_string(i));
+  EXPECT_TRUE(ReadListpack(WriteListpack(entries)) == entries);
+  EXPECT_GT(calls_, 2 * entries.size());  // also while the vector grows
+}
+
+TEST_F(PackedListTest, ListpacksAreCheckedToTheLastByte) {
   EXPECT_EQ(ReadListpack(Listpack("\x81"
                                   "a\x02\x05\x01",
                                   2)),
@@ -276,7 +288,7 @@ TEST(PackedListTest, ListpacksAreCheckedToTheLastByte) {
   EXPECT_FALSE(ReadListpack(""));
 }
 
-TEST(PackedListTest, IntsetsAscend) {
+TEST_F(PackedListTest, IntsetsAscend) {
   const auto intset = [](uint32_t width, uint32_t count, const std::string& values) {
     std::string bytes;
     Encoder out(&bytes);
@@ -290,8 +302,10 @@ TEST(PackedListTest, IntsetsAscend) {
   EXPECT_FALSE(ReadIntset(intset(3, 1, "\x05\x00\x00"s)));
   EXPECT_FALSE(ReadIntset(intset(2, 3, "\x05\x00"s)));
   EXPECT_FALSE(ReadIntset(intset(8, 0x20000001, "12345678")));
+  EXPECT_EQ(budget_.excess(), "");
   constexpr uint32_t kTooMany = (1 << 24) + 1;
   EXPECT_FALSE(ReadIntset(intset(2, kTooMany, std::string(size_t{2} * kTooMany, '\0'))));
+  EXPECT_EQ(budget_.excess(), "a packed collection has more than 16777216 entries");
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ class ReplyWriter {
   bool resp3() const { return protocol_ == Protocol::kResp3; }
   const std::string& out() const { return *out_; }
 
-  /// A string that would make the output longer than this is dropped. The output is then of no use.
+  /// A string or null that would make the output longer than this is dropped. The output is then of no use.
   void LimitTo(size_t bytes_max) { bytes_max_ = bytes_max; }
   bool has_overflowed() const { return bytes_max_ == 0; }
   /// For the header and the line end of a string, and for a few bytes that may follow it.

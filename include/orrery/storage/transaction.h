@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -174,7 +176,7 @@ class Transaction {
   }
   /// The task runs after each break, and may take further ones from Context::breaks. It may be null. Returns
   /// the earlier one.
-  const std::function<void()>* AfterEachBreak(const std::function<void()>* task) {
+  const absl::FunctionRef<void()>* AfterEachBreak(const absl::FunctionRef<void()>* task) {
     return std::exchange(after_break_, task);
   }
 
@@ -368,9 +370,7 @@ class Transaction {
   void ForgetTouched();
   bool IsBreakDue() const { return context_.breaks != nullptr && context_.breaks->CountRow(); }
   /// The command may copy the row each time.
-  void CountReadAgain(const causality::Row& row) const {
-    if (context_.breaks != nullptr) context_.breaks->CountBytes(row.PayloadBytes());
-  }
+  void CountReadAgain(const causality::Row& row) const { CountBytes(row.PayloadBytes()); }
   void Pause() const;
   bool IsBreakDueInWalk() const;
   size_t SkipsUntilBreak() const;
@@ -417,7 +417,7 @@ class Transaction {
   uint64_t places_given_ = 0;
   uint32_t open_cursors_ = 0;
   Context context_;
-  const std::function<void()>* after_break_ = nullptr;
+  const absl::FunctionRef<void()>* after_break_ = nullptr;
   TouchedRows touched_;
   // A command usually reads, clears and writes one row in succession. Null after entries were erased.
   std::pair<const std::string, TouchedRow>* last_loaded_ = nullptr;

@@ -42,8 +42,7 @@ std::string WriteDumpBody(const DumpValue& value, const AfterElement& after_elem
 /// Whether the version is supported and the checksum matches.
 bool DumpIsSound(std::string_view dump);
 /// nullopt: the value is invalid, unsupported, or beyond the budget. REQUIRES: DumpIsSound().
-std::optional<DumpValue> ReadDump(std::string_view dump, const AfterElement& after_element,
-                                  DumpBudget* budget);
+std::optional<DumpValue> ReadDump(std::string_view dump, DumpBudget* budget);
 /// The same without breaks or a limit.
 std::optional<DumpValue> ReadDump(std::string_view dump);
 /// If ReadDump fails because Orrery lacks the type, names the type. REQUIRES: DumpIsSound().

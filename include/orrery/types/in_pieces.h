@@ -1,9 +1,12 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "orrery/base/text.h"
 
@@ -33,6 +36,21 @@ inline void AppendInPieces(std::string_view bytes, const AfterElement& after_ele
   constexpr size_t kTrailerBytes = 32;  // or a checksum or a line end would copy it all again
   if (bytes.size() > out->capacity()) out->reserve(out->size() + bytes.size() + kTrailerBytes);
   VisitInPieces(bytes, after_element, [out](std::string_view piece) { out->append(piece); });
+}
+
+/// Makes room for more items. A vector that grew by itself would move all of them in one step.
+template <typename T>
+void MakeRoomInPieces(size_t more, const AfterElement& after_element, std::vector<T>* items) {
+  constexpr size_t kFewItems = 1 << 16;
+  if (items->size() < kFewItems || items->size() + more <= items->capacity()) return;
+  std::vector<T> larger;
+  larger.reserve(items->size() + std::max(items->size(), more));
+  for (T& item : *items) {
+    larger.push_back(std::move(item));
+    after_element();
+  }
+  for (; !items->empty(); items->pop_back()) after_element();
+  *items = std::move(larger);
 }
 
 }  // namespace orrery::types

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "orrery/base/codec.h"
+#include "orrery/types/dump_budget.h"
 #include "orrery/types/in_pieces.h"
 
 namespace orrery::types {
@@ -25,8 +26,8 @@ uint64_t GetRdbLength(Decoder* in);
 /// Reads a count of items that take at least one byte each. Fails if the input is too short for them.
 uint64_t GetRdbCount(Decoder* in);
 std::string GetRdbString(Decoder* in);
-/// Reads a count, then that many strings. Together they may have 512 MB.
-std::vector<std::string> GetRdbStrings(Decoder* in);
+/// Reads the field names of a hash template: a count, then that many strings.
+std::vector<std::string> GetRdbTemplate(DumpBudget* budget, Decoder* in);
 double GetRdbScore(Decoder* in);
 /// Reads a score in the text format that Redis used before 4.0.
 double GetRdbTextScore(Decoder* in);

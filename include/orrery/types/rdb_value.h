@@ -68,8 +68,8 @@ class RdbValueDecoder {
  public:
   struct Layout;
 
-  /// nullopt: the form belongs to another type. `templates` must outlive the decoder.
-  static std::optional<RdbValueDecoder> For(RdbForm form, const HashTemplates* templates);
+  /// nullopt: the form belongs to another type. `templates` and `budget` must outlive the decoder.
+  static std::optional<RdbValueDecoder> For(RdbForm form, const HashTemplates* templates, DumpBudget* budget);
 
   KeyType type() const;
   /// What the head and a record consist of, in the notation of src/rdb/shape_scanner.h.
@@ -85,8 +85,8 @@ class RdbValueDecoder {
   bool DropRepeats(DumpValue* value) const;
 
  private:
-  RdbValueDecoder(const Layout* layout, const HashTemplates* templates)
-      : layout_(layout), templates_(templates) {}
+  RdbValueDecoder(const Layout* layout, const HashTemplates* templates, DumpBudget* budget)
+      : layout_(layout), templates_(templates), budget_(budget) {}
 
   void ReadOwnTemplate(Decoder* in);
   void UseTemplate(uint64_t number, Decoder* in);
@@ -95,6 +95,7 @@ class RdbValueDecoder {
 
   const Layout* layout_;
   const HashTemplates* templates_;
+  DumpBudget* budget_;
   uint64_t earliest_deadline_ms_ = 1;  ///< a field's deadline is stored as its distance from this, plus 1
   std::vector<std::string> fields_;    ///< of the template
   size_t next_field_ = 0;

@@ -14,7 +14,7 @@ bool IsStreamForm(RdbForm form);
 void PutRdbStream(const StreamValue& stream, const AfterElement& after_element, Encoder* out);
 /// Bad input fails the decoder, and so do entries that would be lost. Drops what Orrery does not track:
 /// idempotent producers and the times at which consumers were active. REQUIRES: IsStreamForm(form).
-StreamValue GetRdbStream(RdbForm form, const AfterElement& after_element, DumpBudget* budget, Decoder* in);
+StreamValue GetRdbStream(RdbForm form, DumpBudget* budget, Decoder* in);
 
 /// The steps of GetRdbStream, after the number of nodes.
 class RdbStreamDecoder {
@@ -26,8 +26,7 @@ class RdbStreamDecoder {
     bool lost_entries = false;    ///< their IDs are 0-0, repeat, or belong among those taken away
   };
 
-  RdbStreamDecoder() = default;
-  explicit RdbStreamDecoder(DumpBudget budget) : budget_(budget) {}
+  explicit RdbStreamDecoder(DumpBudget* budget) : budget_(budget) {}
 
   void ReadNode(Decoder* in, StreamValue* stream);
   /// Takes the lower half of the entries away. The others stay, because later nodes may belong among them.
@@ -36,14 +35,13 @@ class RdbStreamDecoder {
   void ReadTail(RdbForm form, Decoder* in, StreamValue* stream);
 
   const Flaws& flaws() const { return flaws_; }
-  const DumpBudget& budget() const { return budget_; }
 
  private:
   void Sort(std::vector<StreamEntry>* entries);
   StreamState ReadState(RdbForm form, Decoder* in);
   GroupPosition ReadPosition(RdbForm form, const StreamState& state, Decoder* in) const;
 
-  DumpBudget budget_;
+  DumpBudget* budget_;
   uint64_t length_ = 0;
   StreamId first_id_;  ///< the lowest
   StreamId last_id_;   ///< the highest

@@ -4,6 +4,7 @@
 #include "commands/batches/key_version.h"
 #include "commands/batches/script_budget.h"
 #include "commands/batches/script_session.h"
+#include "commands/handlers/handler_support.h"
 #include "commands/handlers/internal_commands.h"
 #include "commands/table/error_texts.h"
 #include "orrery/acl/user.h"
@@ -35,6 +36,7 @@ class SlotBatch {
         commands_(*context.executor),
         host_(*context.scripts),
         transaction_(context.transaction),
+        after_piece_(BreaksInPieces(context)),
         shared_{{&host_, transaction_.wall_ms()}} {
     command_.slot = transaction_.context().slot;
     command_.tracker = context.request.tracker;
@@ -92,10 +94,9 @@ class SlotBatch {
   // Leaves room for the next replies, which would otherwise move a long one.
   void AddReply(std::string_view reply, resp::ReplyWriter* writer) const {
     constexpr size_t kPieceBytes = size_t{256} << 10;
-    const AfterPiece after_piece = [this](size_t bytes) { transaction_.MayTakeBreakAfter(bytes); };
-    if (!writer->MakeRoomInPieces(reply.size(), reply.size() > kPieceBytes ? kPieceBytes : 0, after_piece))
+    if (!writer->MakeRoomInPieces(reply.size(), reply.size() > kPieceBytes ? kPieceBytes : 0, after_piece_))
       return;
-    for (; reply.size() > kPieceBytes; after_piece(kPieceBytes)) writer->Raw(TakeFront(&reply, kPieceBytes));
+    for (; reply.size() > kPieceBytes; after_piece_(kPieceBytes)) writer->Raw(TakeFront(&reply, kPieceBytes));
     writer->Raw(reply);
   }
 
@@ -164,6 +165,7 @@ class SlotBatch {
   replication::CommandExecutor& commands_;
   const ScriptHost& host_;
   storage::Transaction& transaction_;
+  const AfterPiece after_piece_;
   ScriptSession::Shared shared_;
   DecodedStatement statement_;
   replication::Request command_;

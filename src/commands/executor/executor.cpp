@@ -139,10 +139,11 @@ void Executor::Execute(const replication::Request& request, storage::Transaction
   resp::ReplyWriter writer(reply, static_cast<resp::Protocol>(request.resp));
   const size_t start = writer.Position();
   const bool has_own_transaction = transaction->command_index() == 0;
-  const std::function<void()> grow_reply = [&writer, breaks = transaction->context().breaks] {
+  const auto grow_reply = [&writer, breaks = transaction->context().breaks] {
     writer.GrowIfNearlyFull([breaks](size_t bytes) { breaks->AfterRow(bytes); });
   };
-  const auto* const of_outer_command = transaction->AfterEachBreak(&grow_reply);
+  const absl::FunctionRef<void()> after_break = grow_reply;
+  const auto* const of_outer_command = transaction->AfterEachBreak(&after_break);
   Run(request, transaction, writer);
   transaction->AfterEachBreak(of_outer_command);
   if (!writer.has_overflowed()) return;

@@ -23,24 +23,24 @@ void WriteAllInfo(ReplyWriter* reply) {
 }
 
 /// A call may repeat a name, and is answered in one step. All commands together need a fraction of the limit.
-bool RefuseIfTooLong(size_t start, ReplyWriter* reply) {
+void WriteWithinLimit(void (*write)(Args, ReplyWriter*), Args names, ReplyWriter* reply) {
   constexpr size_t kBytesMax = size_t{4} << 20;
-  if (reply->Position() - start <= kBytesMax) return false;
-  reply->Rewind(start);
-  reply->Raw(replication::ReplyTooLarge(kBytesMax).reply);
-  return true;
+  std::string text;
+  ReplyWriter limited(&text, reply->protocol());
+  limited.LimitTo(kBytesMax);
+  write(names, &limited);
+  reply->Raw(limited.has_overflowed() ? replication::ReplyTooLarge(kBytesMax).reply : text);
 }
 
 /// COMMAND INFO [name ...]
 void WriteInfo(Args names, ReplyWriter* reply) {
   if (names.empty()) return WriteAllInfo(reply);
-  const size_t position = reply->Position();
   reply->Array(names.size());
   for (std::string_view name : names) {
     const CommandSpec* parent = nullptr;
     const CommandSpec* spec = CommandTable::Get().FindFull(name, &parent);
     spec != nullptr ? WriteCommandInfo(*spec, parent, reply) : reply->Null();
-    if (RefuseIfTooLong(position, reply)) return;
+    if (reply->has_overflowed()) return;
   }
 }
 
@@ -59,7 +59,7 @@ void WriteDocs(Args names, ReplyWriter* reply) {
     const CommandSpec* spec = table.FindFull(name, &parent);
     if (spec == nullptr) continue;
     WriteCommandDocs(*spec, parent, reply);
-    if (RefuseIfTooLong(position, reply)) return;
+    if (reply->has_overflowed()) return;
     ++found;
   }
   reply->InsertMap(position, found);
@@ -142,8 +142,8 @@ void RunCommandCommand(Args args, ReplyWriter* reply) {
   if (EqualsIgnoringCase(sub, "count")) {
     return reply->Integer(static_cast<int64_t>(CommandTable::Get().commands().size()));
   }
-  if (EqualsIgnoringCase(sub, "info")) return WriteInfo(rest, reply);
-  if (EqualsIgnoringCase(sub, "docs")) return WriteDocs(rest, reply);
+  if (EqualsIgnoringCase(sub, "info")) return WriteWithinLimit(WriteInfo, rest, reply);
+  if (EqualsIgnoringCase(sub, "docs")) return WriteWithinLimit(WriteDocs, rest, reply);
   if (EqualsIgnoringCase(sub, "list")) return WriteList(rest, reply);
   if (EqualsIgnoringCase(sub, "getkeys")) return WriteKeys(rest, false, reply);
   if (EqualsIgnoringCase(sub, "getkeysandflags")) return WriteKeys(rest, true, reply);

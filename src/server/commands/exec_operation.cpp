@@ -137,8 +137,7 @@ void ExecOperation::Continue() {
   const size_t last_of_turn = next_ + kCommandsPerTurn;
   size_t bytes = 0;  // copied or scanned in this turn
   while (next_ < queue_.size() || !uncopied_.empty()) {
-    if ((next_ == last_of_turn || bytes >= commands::kReplyBytesPerTurn) && MayEndTurn())
-      return worker_.loop().Post([self = shared_from_this()] { self->Continue(); });
+    if (next_ == last_of_turn || bytes >= commands::kReplyBytesPerTurn) return ContinueInNextTurn();
     if (!uncopied_.empty()) {
       const std::string_view piece = TakeFront(&uncopied_, commands::kReplyBytesPerTurn);
       resp::ReplyWriter(&reply_).Raw(piece);
@@ -163,10 +162,12 @@ void ExecOperation::Continue() {
 }
 
 // The client's later commands must not overtake us.
-bool ExecOperation::MayEndTurn() {
-  if (pipeline_ == nullptr) return true;
-  if (pipeline_->TryDelay()) delayed_pipeline_ = pipeline_->shared_from_this();
-  return delayed_pipeline_ != nullptr;
+void ExecOperation::ContinueInNextTurn() {
+  if (pipeline_ != nullptr) {
+    pipeline_->Delay();
+    delayed_pipeline_ = pipeline_->shared_from_this();
+  }
+  worker_.loop().Post([self = shared_from_this()] { self->Continue(); });
 }
 
 void ExecOperation::PublishMessagesOf(size_t statement) {

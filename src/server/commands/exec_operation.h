@@ -33,7 +33,7 @@ class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
   bool RefuseWithoutRights(size_t index, commands::Args args);
   void OnBatchReply(std::string reply);
   void Continue();
-  bool MayEndTurn();
+  void ContinueInNextTurn();
   void PublishMessagesOf(size_t statement);
   void RunOnNode();
   std::string WithinLimit(std::string node_reply);

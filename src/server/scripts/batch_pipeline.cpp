@@ -110,6 +110,8 @@ void BatchPipeline::ResumeAfterPause() {
 // An answer may make the connection add the next member, or end it.
 void BatchPipeline::RunNext() {
   is_running_ = true;
+  while (shared_ && !is_delayed_) AnswerFromSharedReply();
+  if (is_delayed_) return;
   while (!queue_.empty() && (is_abandoned_ || !queue_.front().error.empty()))
     AnswerFirst(std::move(queue_.front().error));
   is_running_ = !queue_.empty() && side_by_side_.empty();
@@ -138,37 +140,30 @@ void BatchPipeline::RunNext() {
 
 void BatchPipeline::OnReply(size_t count, std::string reply) {
   if (count == 1) {
-    lone_answer_ = LoneAnswer::kRunning;
     AnswerFirst(std::move(reply));
-    if (lone_answer_ == LoneAnswer::kDelayed) return;
-    lone_answer_ = LoneAnswer::kNone;
-  } else if (resp::ElementWalker replies(reply, resp::kNoReplyLimits); replies.is_aggregate()) {
-    for (size_t i = 0; i < std::min<uint64_t>(count, replies.count()); ++i)
-      AnswerFirst(TakeReplyOf(queue_.front(), &replies));
+  } else if (shared_.emplace(std::move(reply)).elements.is_aggregate()) {
+    shared_->members = std::min<uint64_t>(count, shared_->elements.count());
   } else {
-    OnGroupFailed(count, reply);
+    OnGroupFailed(count, shared_->bytes);
   }
   RunNext();
 }
 
-bool BatchPipeline::TryDelay() {
-  if (lone_answer_ != LoneAnswer::kRunning) return false;
-  lone_answer_ = LoneAnswer::kDelayed;
-  return true;
-}
-
 void BatchPipeline::EndDelay(const std::function<void()>& answer) {
-  lone_answer_ = LoneAnswer::kNone;
+  is_delayed_ = false;
   answer();
   RunNext();
 }
 
-std::string BatchPipeline::TakeReplyOf(const Member& member, resp::ElementWalker* replies) {
+void BatchPipeline::AnswerFromSharedReply() {
+  if (shared_->members == 0) return shared_.reset();
+  --shared_->members;
+  const Member& member = queue_.front();
   std::string reply;
   if (member.is_exec) resp::ReplyWriter(&reply).Array(member.statements.size());
   for (size_t i = 0; i < member.statements.size(); ++i)
-    reply += replies->Next().value_or("-ERR the command's reply is malformed\r\n");
-  return reply;
+    reply += shared_->elements.Next().value_or("-ERR the command's reply is malformed\r\n");
+  AnswerFirst(std::move(reply));
 }
 
 // If nothing was applied, each member gets its own chance, and so its own error.

@@ -6,6 +6,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -37,9 +38,7 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
         await_pause_(std::move(await_pause)),
         recheck_(std::move(recheck)) {}
 
-  bool empty() const {
-    return queue_.empty() && side_by_side_.empty() && lone_answer_ != LoneAnswer::kDelayed;
-  }
+  bool empty() const { return queue_.empty() && side_by_side_.empty() && !is_delayed_; }
   bool is_full() const { return queue_.size() + side_by_side_.size() >= 2 * kGroupMax; }
   /// Calls done as CommandRunner::RunBatch does. may_overlap is only for ConfinedScripts.
   /// REQUIRES: all in the pipeline have the same caller.
@@ -48,9 +47,9 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   /// The same for the commands of an EXEC. REQUIRES: none of them is a script.
   void AddTransaction(std::vector<commands::Statement> statements, const Caller& caller,
                       CommandRunner::Done done);
-  /// For a `done` that needs more turns: its member counts as unanswered until EndDelay. Returns false if the
-  /// member has shared its batch, because the others get their replies at once.
-  bool TryDelay();
+  /// For a `done` that needs more turns: its member counts as unanswered until EndDelay, and the next
+  /// one waits. REQUIRES: the member is a transaction, and its `done` has been called.
+  void Delay() { is_delayed_ = true; }
   void EndDelay(const std::function<void()>& answer);
   /// The client is gone, so what has not started gets an empty reply instead.
   void Abandon() { is_abandoned_ = !empty(); }
@@ -58,9 +57,6 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
  private:
   /// A longer batch would keep other clients from its slots for too long.
   static constexpr size_t kGroupMax = 32;
-
-  /// The state of the `done` of a member that had a batch of its own.
-  enum class LoneAnswer : uint8_t { kNone, kRunning, kDelayed };
 
   /// A script or a transaction.
   struct Member {
@@ -70,6 +66,15 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
     std::string error = {};  ///< the reply, if it was killed with its group or refused after a pause
   };
 
+  /// The reply to a batch of several members, while they get their parts of it.
+  struct SharedReply {
+    explicit SharedReply(std::string reply) : bytes(std::move(reply)) {}
+
+    const std::string bytes;
+    resp::ElementWalker elements{bytes, resp::kNoReplyLimits};
+    size_t members = 0;  ///< that wait for theirs
+  };
+
   void Enqueue(Member member, const Caller& caller);
   void RunBesideOthers(SlotId slot, Member script, const Caller& caller);
   size_t GroupSize() const;
@@ -77,7 +82,7 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   void ResumeAfterPause();
   void RunNext();
   void OnReply(size_t count, std::string reply);
-  static std::string TakeReplyOf(const Member& member, resp::ElementWalker* replies);
+  void AnswerFromSharedReply();
   void OnGroupFailed(size_t count, const std::string& error);
   void AnswerFirst(std::string reply);
 
@@ -90,7 +95,8 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   std::deque<Member> queue_;          ///< waits until those have ended
   size_t singles_ = 0;  ///< how many of the first members run one by one, because their group has failed
   commands::BatchFailure failure_;
-  LoneAnswer lone_answer_ = LoneAnswer::kNone;
+  std::optional<SharedReply> shared_;
+  bool is_delayed_ = false;
   bool is_running_ = false;
   bool is_abandoned_ = false;
 };

@@ -149,32 +149,29 @@ bool DumpIsSound(std::string_view dump) {
 
 std::optional<DumpValue> ReadDump(std::string_view dump) {
   DumpBudget unlimited;
-  return ReadDump(
-      dump, [] {}, &unlimited);
+  return ReadDump(dump, &unlimited);
 }
 
-std::optional<DumpValue> ReadDump(std::string_view dump, const AfterElement& after_element,
-                                  DumpBudget* budget) {
+std::optional<DumpValue> ReadDump(std::string_view dump, DumpBudget* budget) {
   Decoder in(dump.substr(0, dump.size() - kDumpFooterBytes));
   const RdbForm form = FormOf(in.GetU8(), VersionOfDump(dump));
   if (IsStreamForm(form)) {
-    DumpValue value{KeyType::kStream, {}, {}, {}, {}, GetRdbStream(form, after_element, budget, &in)};
+    DumpValue value{KeyType::kStream, {}, {}, {}, {}, GetRdbStream(form, budget, &in)};
     return in.done() ? std::optional(std::move(value)) : std::nullopt;
   }
   const HashTemplates no_templates;
-  auto decoder = RdbValueDecoder::For(form, &no_templates);
+  auto decoder = RdbValueDecoder::For(form, &no_templates, budget);
   if (!decoder) return std::nullopt;
   DumpValue value;
   value.type = decoder->type();
   const size_t position_bytes = value.type == KeyType::kList ? kListPositionBytesMin : 0;
-  const auto count = [&](size_t bytes) {
-    budget->Count(position_bytes + bytes, &in);
-    AfterText(bytes, after_element);
-  };
+  const auto count = [&](size_t bytes) { budget->Count(position_bytes + bytes, &in); };
   const bool is_hash = value.type == KeyType::kHash;
-  for (uint64_t left = decoder->ReadHead(&in); left > 0 && in.ok(); --left, after_element()) {
+  const AfterElement& after_element = budget->after_element();
+  for (uint64_t left = decoder->ReadHead(&in); left > 0 && in.ok(); --left) {
     const size_t elements = value.elements.size(), members = value.scored.size();
     decoder->ReadRecord(&in, &value);
+    if (value.elements.size() + value.scored.size() == elements + members) after_element();  // an empty node
     for (size_t i = elements; i < value.elements.size(); i += is_hash ? 2 : 1)
       count(value.elements[i].size() + (is_hash ? value.elements[i + 1].size() : 0));
     for (const ScoredMember& scored : std::span(value.scored).subspan(members)) count(scored.member.size());
@@ -195,7 +192,7 @@ std::optional<std::string> ForeignTypeIn(std::string_view dump) {
   const bool is_module = form == RdbForm::kModule || form == RdbForm::kEarlyModule;
   // In an old version, an unknown type byte can only be damage.
   const bool is_new =
-      version > kDumpVersion && form > RdbForm::kStream5 && !RdbValueDecoder::For(form, nullptr);
+      version > kDumpVersion && form > RdbForm::kStream5 && !RdbValueDecoder::For(form, nullptr, nullptr);
   if (!is_module && !is_new) return std::nullopt;
   return ForeignTypeName(form, in);
 }

@@ -4,15 +4,12 @@
 
 #include "orrery/base/codec.h"
 #include "orrery/base/numbers.h"
-#include "orrery/base/sort_unique.h"
+#include "orrery/base/pausing_less.h"
 
 namespace orrery::types {
 namespace {
 
 constexpr uint8_t kEnd = 0xff;
-/// Redis walks through such a list for each command, so real ones are far shorter. An entry of two bytes
-/// takes 32 here.
-constexpr size_t kEntriesMax = size_t{1} << 24;
 
 /// A two's complement number of that many bytes, little-endian.
 int64_t GetInteger(Decoder* in, size_t width) {
@@ -35,6 +32,13 @@ void AddInteger(int64_t value, Entries* entries) {
 }
 void AddText(Decoder* in, size_t size, Entries* entries) {
   entries->emplace_back(in->GetRaw(size));
+}
+
+/// Call this before each entry.
+bool MakeRoomForEntry(DumpBudget* budget, Entries* entries) {
+  if (!budget->AdmitsPackedEntries(entries->size() + 1)) return false;
+  MakeRoomInPieces(1, budget->after_element(), entries);
+  return true;
 }
 
 // ---- listpack ----
@@ -137,7 +141,7 @@ bool CountFits(uint16_t stated, size_t counted) {
 
 }  // namespace
 
-std::optional<Entries> ReadListpack(std::string_view bytes) {
+std::optional<Entries> ReadListpack(std::string_view bytes, DumpBudget* budget) {
   Decoder in(bytes);
   const uint32_t total = in.GetU32();
   in.GetU16();  // the number of entries, which Redis does not check either
@@ -146,8 +150,9 @@ std::optional<Entries> ReadListpack(std::string_view bytes) {
   for (;;) {
     const size_t start = in.remaining();
     const uint8_t head = in.GetU8();
-    if (!in.ok() || entries.size() > kEntriesMax) return std::nullopt;
+    if (!in.ok()) return std::nullopt;
     if (head == kEnd) break;
+    if (!MakeRoomForEntry(budget, &entries)) return std::nullopt;
     if (!GetListpackEntry(head, &in, &entries)) return std::nullopt;
     if (!SkipBackLength(&in, start - in.remaining())) return std::nullopt;
   }
@@ -170,7 +175,7 @@ std::string WriteListpack(const Entries& entries) {
   return bytes;
 }
 
-std::optional<Entries> ReadZiplist(std::string_view bytes) {
+std::optional<Entries> ReadZiplist(std::string_view bytes, DumpBudget* budget) {
   Decoder in(bytes);
   const uint32_t total = in.GetU32();
   const uint32_t last = in.GetU32();
@@ -179,7 +184,8 @@ std::optional<Entries> ReadZiplist(std::string_view bytes) {
   Entries entries;
   size_t before = 0;
   size_t place = bytes.size() - in.remaining();
-  while (in.remaining() > 1 && entries.size() < kEntriesMax) {
+  while (in.remaining() > 1) {
+    if (!MakeRoomForEntry(budget, &entries)) return std::nullopt;
     place = bytes.size() - in.remaining();
     if (!SkipLengthBefore(&in, before) || !GetZiplistEntry(&in, &entries)) return std::nullopt;
     before = bytes.size() - in.remaining() - place;
@@ -189,15 +195,16 @@ std::optional<Entries> ReadZiplist(std::string_view bytes) {
   return entries;
 }
 
-std::optional<Entries> ReadZipmap(std::string_view bytes) {
+std::optional<Entries> ReadZipmap(std::string_view bytes, DumpBudget* budget) {
   constexpr uint8_t kLong = 254;
   Decoder in(bytes);
   in.GetU8();  // the number of fields, if it is small enough
   Entries entries;
   for (;;) {
     const uint8_t head = in.GetU8();
-    if (!in.ok() || entries.size() > kEntriesMax) return std::nullopt;
+    if (!in.ok()) return std::nullopt;
     if (head == kEnd) break;
+    if (!MakeRoomForEntry(budget, &entries)) return std::nullopt;
     const bool is_value = entries.size() % 2 == 1;
     const size_t size = head == kLong ? in.GetU32() : head;
     const size_t unused = is_value ? in.GetU8() : 0;
@@ -209,19 +216,23 @@ std::optional<Entries> ReadZipmap(std::string_view bytes) {
   return entries;
 }
 
-std::optional<Entries> ReadIntset(std::string_view bytes) {
+std::optional<Entries> ReadIntset(std::string_view bytes, DumpBudget* budget) {
   Decoder in(bytes);
   const uint32_t width = in.GetU32();
   const uint32_t count = in.GetU32();
   if (!in.ok() || (width != 2 && width != 4 && width != 8)) return std::nullopt;
-  if (in.remaining() != uint64_t{width} * count || count > kEntriesMax) return std::nullopt;
-  std::vector<int64_t> values(count);
-  for (int64_t& value : values) value = GetInteger(&in, width);
+  if (in.remaining() != uint64_t{width} * count || !budget->AdmitsPackedEntries(count)) return std::nullopt;
+  const AfterElement& after_element = budget->after_element();
+  std::vector<int64_t> values;
+  values.reserve(count);
+  for (; values.size() < count; after_element()) values.push_back(GetInteger(&in, width));
   // Redis does not check the order.
-  SortUnique(&values);
+  size_t calls = 0;
+  std::sort(values.begin(), values.end(), PausingLess(std::cref(after_element), &calls, std::less()));
+  values.erase(std::unique(values.begin(), values.end()), values.end());
   Entries entries;
   entries.reserve(values.size());
-  for (const int64_t value : values) AddInteger(value, &entries);
+  for (size_t i = 0; i < values.size(); ++i, after_element()) AddInteger(values[i], &entries);
   return entries;
 }
 

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "orrery/base/numbers.h"
-#include "orrery/types/dump_budget.h"
 
 namespace orrery::types {
 namespace {
@@ -192,12 +191,14 @@ std::string GetRdbString(Decoder* in) {
   return std::string(in->GetRaw(LengthAfter(head, in)));
 }
 
-std::vector<std::string> GetRdbStrings(Decoder* in) {
-  std::vector<std::string> strings;
-  DumpBudget budget(kTextBytesMax);
-  for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left)
-    budget.Count(strings.emplace_back(GetRdbString(in)).size(), in);
-  return strings;
+std::vector<std::string> GetRdbTemplate(DumpBudget* budget, Decoder* in) {
+  std::vector<std::string> fields;
+  size_t bytes = 0;
+  for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left) {
+    bytes += fields.emplace_back(GetRdbString(in)).size();
+    if (!budget->AdmitsTemplate(fields.size(), bytes)) in->Fail();
+  }
+  return fields;
 }
 
 double GetRdbScore(Decoder* in) {

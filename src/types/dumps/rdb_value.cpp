@@ -1,7 +1,6 @@
 #include "orrery/types/rdb_value.h"
 
 #include <algorithm>
-#include <iterator>
 #include <unordered_set>
 #include <utility>
 
@@ -17,7 +16,7 @@ struct RdbValueDecoder::Layout {
   KeyType type;
   std::string_view head;
   std::string_view record;
-  std::optional<Entries> (*unpack)(std::string_view) = nullptr;
+  std::optional<Entries> (*unpack)(std::string_view, DumpBudget*) = nullptr;
 };
 
 namespace {
@@ -72,18 +71,20 @@ void AddFieldDeadline(uint64_t deadline_ms, DumpValue* value) {
   value->field_deadlines_ms.push_back(std::min(deadline_ms, kDumpFieldDeadlineMaxMs));
 }
 
-void AddScoredEntries(Entries entries, Decoder* in, DumpValue* value) {
+void AddScoredEntries(Entries entries, const AfterElement& after_element, Decoder* in, DumpValue* value) {
   if (entries.size() % 2 != 0) return in->Fail();
-  for (size_t i = 0; i < entries.size(); i += 2) {
+  value->scored.reserve(entries.size() / 2);
+  for (size_t i = 0; i < entries.size(); i += 2, after_element()) {
     const auto score = ParseDouble(entries[i + 1]);
     if (!score) return in->Fail();
     value->scored.push_back({std::move(entries[i]), *score});
   }
 }
 
-void AddExpiringEntries(Entries entries, Decoder* in, DumpValue* value) {
+void AddExpiringEntries(Entries entries, const AfterElement& after_element, Decoder* in, DumpValue* value) {
   if (entries.size() % 3 != 0) return in->Fail();
-  for (size_t i = 0; i < entries.size(); i += 3) {
+  value->elements.reserve(entries.size() / 3 * 2);
+  for (size_t i = 0; i < entries.size(); i += 3, after_element()) {
     const auto deadline_ms = ParseInteger(entries[i + 2]);
     if (!deadline_ms || *deadline_ms < 0) return in->Fail();
     value->elements.push_back(std::move(entries[i]));
@@ -127,9 +128,10 @@ std::string ForeignTypeName(RdbForm form, Decoder in) {
   return "the RDB type " + std::to_string(static_cast<uint8_t>(form));
 }
 
-std::optional<RdbValueDecoder> RdbValueDecoder::For(RdbForm form, const HashTemplates* templates) {
+std::optional<RdbValueDecoder> RdbValueDecoder::For(RdbForm form, const HashTemplates* templates,
+                                                    DumpBudget* budget) {
   for (const Layout& layout : kLayouts) {
-    if (layout.form == form) return RdbValueDecoder(&layout, templates);
+    if (layout.form == form) return RdbValueDecoder(&layout, templates, budget);
   }
   return std::nullopt;
 }
@@ -164,8 +166,8 @@ uint64_t RdbValueDecoder::ReadHead(Decoder* in) {
 void RdbValueDecoder::ReadOwnTemplate(Decoder* in) {
   constexpr uint64_t kAsListpack = 0, kAsStrings = 1;
   const uint64_t kind = GetRdbLength(in);
-  if (kind == kAsListpack) fields_ = ReadListpack(GetRdbString(in)).value_or(Entries());
-  if (kind == kAsStrings) fields_ = GetRdbStrings(in);
+  if (kind == kAsListpack) fields_ = ReadListpack(GetRdbString(in), budget_).value_or(Entries());
+  if (kind == kAsStrings) fields_ = GetRdbTemplate(budget_, in);
   if (fields_.empty()) in->Fail();
 }
 
@@ -176,6 +178,8 @@ void RdbValueDecoder::UseTemplate(uint64_t number, Decoder* in) {
 }
 
 void RdbValueDecoder::ReadRecord(Decoder* in, DumpValue* value) {
+  MakeRoomInPieces(2, budget_->after_element(), &value->elements);
+  MakeRoomInPieces(1, budget_->after_element(), &value->scored);
   if (layout_->unpack != nullptr) return ReadPacked(in, value);
   switch (layout_->form) {
     case RdbForm::kString:
@@ -226,15 +230,19 @@ void RdbValueDecoder::ReadPacked(Decoder* in, DumpValue* value) {
   const RdbForm form = layout_->form;
   const uint64_t kind = form == RdbForm::kListOfListpacks ? GetRdbLength(in) : kPackedNode;
   if (kind == kPlainNode) return value->elements.push_back(GetRdbString(in));
-  std::optional<Entries> entries = layout_->unpack(GetRdbString(in));
+  std::optional<Entries> entries = layout_->unpack(GetRdbString(in), budget_);
   if (kind != kPackedNode || !entries) return in->Fail();
-  if (type() == KeyType::kZset) return AddScoredEntries(std::move(*entries), in, value);
+  const AfterElement& after_element = budget_->after_element();
+  if (type() == KeyType::kZset) return AddScoredEntries(std::move(*entries), after_element, in, value);
   if (form == RdbForm::kExpiringListpack || form == RdbForm::kEarlyExpiringListpack)
-    return AddExpiringEntries(std::move(*entries), in, value);
+    return AddExpiringEntries(std::move(*entries), after_element, in, value);
   if (form == RdbForm::kTemplateListpack || form == RdbForm::kSharedTemplateListpack)
     return AddTemplateValues(std::move(*entries), in, value);
   if (type() == KeyType::kHash && entries->size() % 2 != 0) return in->Fail();
-  std::move(entries->begin(), entries->end(), std::back_inserter(value->elements));
+  if (value->elements.empty()) return value->elements.swap(*entries);
+  MakeRoomInPieces(entries->size(), after_element, &value->elements);
+  for (size_t i = 0; i < entries->size(); ++i, after_element())
+    value->elements.push_back(std::move((*entries)[i]));
 }
 
 // The first entry is the number of the template.

@@ -125,7 +125,7 @@ class StreamNodeReader {
     const std::string packed = GetRdbString(in);
     Require(base.size() == StreamId::kBytes);
     base_ = StreamId::FromBytes(base);
-    items_ = ReadListpack(packed).value_or(Entries());
+    items_ = ReadListpack(packed, budget).value_or(Entries());
     bytes_max_ = packed.size() * kNodeExpansionMax;
   }
 
@@ -156,6 +156,7 @@ class StreamNodeReader {
     Require(Number() == item_count && bytes_ <= bytes_max_);
     if ((flags & kEntryIsDeleted) != 0) return;
     budget_.Count(entry.fields.size(), &in_);
+    MakeRoomInPieces(1, budget_.after_element(), entries);
     entries->push_back(std::move(entry));
   }
 
@@ -250,24 +251,18 @@ void PutRdbStream(const StreamValue& stream, const AfterElement& after_element, 
   }
 }
 
-StreamValue GetRdbStream(RdbForm form, const AfterElement& after_element, DumpBudget* budget, Decoder* in) {
+StreamValue GetRdbStream(RdbForm form, DumpBudget* budget, Decoder* in) {
   StreamValue stream;
-  RdbStreamDecoder decoder(*budget);
-  for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left) {
-    const size_t known = stream.entries.size();
-    decoder.ReadNode(in, &stream);
-    for (size_t i = known; i < stream.entries.size(); ++i)
-      AfterText(stream.entries[i].fields.size(), after_element);
-  }
+  RdbStreamDecoder decoder(budget);
+  for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left) decoder.ReadNode(in, &stream);
   decoder.ReadTail(form, in, &stream);
-  *budget = decoder.budget();
   if (decoder.flaws().lost_entries) in->Fail();
   return stream;
 }
 
 void RdbStreamDecoder::ReadNode(Decoder* in, StreamValue* stream) {
   const size_t known = stream->entries.size();
-  StreamNodeReader(&budget_, in).AppendTo(&stream->entries);
+  StreamNodeReader(budget_, in).AppendTo(&stream->entries);
   for (const StreamEntry& entry : std::span(stream->entries).subspan(known)) {
     flaws_.wrong_order |= entry.id < last_id_;
     first_id_ = length_ == 0 ? entry.id : std::min(first_id_, entry.id);
@@ -319,9 +314,9 @@ void RdbStreamDecoder::ReadTail(RdbForm form, Decoder* in, StreamValue* stream) 
   for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left) {
     const auto [group, is_new] = stream->groups.try_emplace(GetRdbString(in));
     if (!is_new) in->Fail();
-    budget_.Count(group->first.size(), in);
+    budget_->Count(group->first.size(), in);
     group->second.position = ReadPosition(form, stream->state, in);
-    GetConsumers(form, &budget_, in, &group->second);
+    GetConsumers(form, budget_, in, &group->second);
   }
   if (form >= RdbForm::kStream4) SkipProducers(in);
 }

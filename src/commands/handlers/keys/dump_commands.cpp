@@ -115,7 +115,8 @@ bool ParseRestoreOptions(CommandContext& context, RestoreOptions* options) {
   return true;
 }
 
-std::string WhyUnreadable(std::string_view dump) {
+std::string WhyUnreadable(std::string_view dump, const types::DumpBudget& budget) {
+  if (!budget.excess().empty()) return std::string(kBadFormat).append(": ").append(budget.excess());
   const auto type = types::ForeignTypeIn(dump);
   return std::string(kBadFormat) + (type ? ": Orrery does not have " + *type : "");
 }
@@ -186,10 +187,11 @@ void Restore(CommandContext& context) {
   if (!ttl) return;
   if (*ttl < 0) return context.reply.Error("ERR Invalid TTL value, must be >= 0");
   if (!types::DumpIsSound(context.arg(3))) return context.reply.Error(kUnsound);
-  types::DumpBudget budget(context.transaction.context().command_bytes_max, context.arg(1).size());
-  auto value = types::ReadDump(context.arg(3), BreaksOf(context), &budget);
+  types::DumpBudget budget(context.transaction.context().command_bytes_max, context.arg(1).size(),
+                           BreaksOf(context));
+  auto value = types::ReadDump(context.arg(3), &budget);
   if (!context.transaction.MayChange(budget.bytes())) return;
-  if (!value) return context.reply.Error(WhyUnreadable(context.arg(3)));
+  if (!value) return context.reply.Error(WhyUnreadable(context.arg(3), budget));
   if (options.adds_groups) return RestoreGroups(context, *value);
   if (value->type == KeyType::kStream && !MayCreateStream(context)) return;
   if (!value->field_deadlines_ms.empty() && !MayExpireFields(context)) return;

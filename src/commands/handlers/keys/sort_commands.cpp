@@ -135,9 +135,7 @@ class TextWeights {
  public:
   /// Returns false after replying with an error.
   bool Read(CommandContext& context, std::string_view by, const Texts& elements) {
-    // A sparse string takes far more memory here than on the disk.
-    constexpr size_t kBytesMax = size_t{2} << 30;
-    size_t bytes = 0;
+    size_t bytes = 0;  // a sparse string takes far more memory here than on the disk
     constexpr size_t kLongBytes = 256;
     std::map<std::string_view, const std::string*> long_ones;  // by element
     weights_.reserve(elements.size());
@@ -153,7 +151,8 @@ class TextWeights {
       if (weight == nullptr || weight->size() < kLongBytes) continue;
       long_ones.emplace(element, weight);
       bytes += weight->size();
-      if (bytes > kBytesMax) return context.reply.Raw(replication::RequestTooLarge(kBytesMax).reply), false;
+      if (bytes > replication::kRequestBytesMax)
+        return context.reply.Raw(replication::RequestTooLarge(replication::kRequestBytesMax).reply), false;
     }
     return true;
   }
@@ -260,7 +259,7 @@ void ReplyResults(CommandContext& context, const SortArguments& sort, const Text
   context.reply.Array(CountResults(sort, chosen));
   ForEachResult(context, sort, chosen, [&](const std::optional<std::string>& value) {
     value ? context.reply.BulkString(*value) : context.reply.Null();
-    return context.reply.MakeRoomFor(0, 0);  // nulls count toward the limit, too
+    return !context.reply.has_overflowed();
   });
 }
 

@@ -58,7 +58,6 @@ struct OneStreamRead {
   const StreamReadArguments& read;
   StreamKey& key;
   std::string_view name;
-  resp::ReplyWriter& out;
 
   // Returns whether the stream belongs in the reply.
   bool Run(std::string_view id) {
@@ -73,17 +72,18 @@ struct OneStreamRead {
 
   bool Deliver() {
     ConsumerGroup group(&key, *read.group);
-    const size_t start = out.Position();
+    const size_t start = context.reply.Position();
     uint64_t count = read.claim_idle_ms ? ClaimIdle(&group) : 0;
     if (count < read.count) count += DeliverDue(&group, read.count - count);
     TouchConsumer(context, name, &group, read.consumer, /*is_active=*/count > 0);
-    if (count > 0) out.InsertArray(start, count, BreaksInPieces(context));
+    if (count > 0) context.reply.InsertArray(start, count, BreaksInPieces(context));
     return count > 0;
   }
 
   uint64_t DeliverDue(ConsumerGroup* group, uint64_t count) {
     const auto ids = group->cursor().Advance(count, [&](StreamId id, std::string_view fields) {
-      read.claim_idle_ms ? ReplyClaimedEntry(&out, id, fields, 0, 0) : ReplyEntry(&out, id, fields);
+      read.claim_idle_ms ? ReplyClaimedEntry(&context.reply, id, fields, 0, 0)
+                         : ReplyEntry(&context.reply, id, fields);
     });
     if (!read.no_ack && !ids.empty()) group->AddPending(ids, read.consumer);
     return ids.size();
@@ -108,7 +108,7 @@ struct OneStreamRead {
       const auto old = group->FindPending(id);
       const auto fields = key.Find(id);
       if (!old || !fields) continue;
-      ReplyClaimedEntry(&out, id, *fields, MsSince(context, delivered_ms), old->deliveries);
+      ReplyClaimedEntry(&context.reply, id, *fields, MsSince(context, delivered_ms), old->deliveries);
       group->UpdatePending(
           {id, std::string(read.consumer), context.transaction.wall_ms(), old->deliveries + 1});
       if (++count == read.count) break;
@@ -122,10 +122,10 @@ struct OneStreamRead {
     std::deque<PendingEntry> owned = group.PendingOf(read.consumer, range, read.count);
     if (group.cursor().MayLackDeliveredEntries())
       std::erase_if(owned, [&](const PendingEntry& pending) { return !key.Contains(pending.id); });
-    out.Array(owned.size());
+    context.reply.Array(owned.size());
     for (PendingEntry& pending : owned) {
       const auto fields = key.Find(pending.id);
-      ReplyEntry(&out, pending.id, fields);
+      ReplyEntry(&context.reply, pending.id, fields);
       if (!fields) continue;
       pending.delivered_ms = context.transaction.wall_ms();
       ++pending.deliveries;
@@ -153,7 +153,7 @@ void XRead(CommandContext& context) {
   for (size_t i = 0; i < keys.size(); ++i, context.transaction.MayTakeBreak()) {
     const size_t stream_start = reply.Position();
     BeginStreamReply(&reply, name_of(i));
-    if (OneStreamRead{context, read, keys[i], name_of(i), reply}.Run(id_of(i))) {
+    if (OneStreamRead{context, read, keys[i], name_of(i)}.Run(id_of(i))) {
       ++streams;
     } else {
       reply.Rewind(stream_start);
