@@ -228,8 +228,8 @@ size_t Transaction::ChangedBytes() const {
 }
 
 Deck* Transaction::DeckOf(std::string_view prefix) {
-  if (seed_ && !ORRERY_MUTATION("guessed-draws-use-a-deck")) return nullptr;
-  if (deck_ == nullptr || deck_->prefix != prefix) deck_ = std::make_unique<Deck>(Deck{std::string(prefix)});
+  if (deck_ == nullptr || deck_->prefix != prefix || deck_->now_ms != now_ms())
+    deck_ = std::make_unique<Deck>(Deck{std::string(prefix), now_ms()});
   return deck_.get();
 }
 

@@ -104,12 +104,19 @@ void Transaction::AddCell(std::string_view row_key, Cell&& cell) {
   ORRERY_CHECK(!touched.attached);
   has_changes_ = true;
   NoteCollection(row_key);
-  if (deck_ != nullptr && row_key.starts_with(deck_->prefix) && !ORRERY_MUTATION("decks-lack-new-elements"))
-    deck_.reset();
+  if (deck_ != nullptr) NoteChangeInDeck(row_key);
   const size_t payload_bytes = cell.payload.size();
   touched.Modify().Upsert(std::move(cell));
   touched.is_lent = false;
   CountChange(row_key, payload_bytes);
+}
+
+void Transaction::NoteChangeInDeck(std::string_view row_key) {
+  constexpr size_t kChangedMax = 256, kElementBytesMax = 4096;
+  if (deck_->pages.empty() || !row_key.starts_with(deck_->prefix)) return;
+  const std::string_view element = row_key.substr(deck_->prefix.size());
+  if (deck_->changed.size() == kChangedMax || element.size() > kElementBytesMax) return deck_.reset();
+  deck_->changed.emplace_back(element);
 }
 
 void Transaction::CountChange(std::string_view row_key, size_t payload_bytes) {
@@ -149,6 +156,7 @@ void Transaction::Remove(std::string_view row_key, const CellId& id) {
   TouchedRow& touched = Load(row_key);
   ORRERY_CHECK(!touched.attached);
   if (!touched.Modify().Erase(id)) return;
+  if (deck_ != nullptr) NoteChangeInDeck(row_key);
   touched.is_lent = false;
   // A cell that this event itself has added exists nowhere else, so the event need not remove it.
   if (id.dot == context_.dot) return;
@@ -163,6 +171,7 @@ void Transaction::Clear(std::string_view row_key) {
     if (cell.id().dot != context_.dot) touched.removed.push_back(cell.id());
   }
   has_changes_ = has_changes_ || !touched.removed.empty();
+  if (deck_ != nullptr) NoteChangeInDeck(row_key);
   touched.now.cells.clear();
   touched.differs = true;
   touched.is_lent = false;
@@ -185,6 +194,9 @@ void Transaction::RemoveAllBut(std::string_view prefix, std::vector<std::string>
 
 // Changes scope.rows from the rows that are shown to those that are stored.
 void Transaction::AddScope(causality::ScopeRemoval scope) {
+  const bool concerns_deck = deck_ != nullptr && (deck_->prefix.starts_with(scope.prefix) ||
+                                                  scope.prefix.starts_with(deck_->prefix));
+  if (concerns_deck && !ORRERY_MUTATION("decks-outlive-a-scope")) deck_.reset();
   if (shelf_ != nullptr && !ORRERY_MUTATION("scopes-miss-shelved-rows")) {
     for (size_t i = shelf_->LowerBound(scope.prefix); i < shelf_->size() && scope.Spans(shelf_->KeyAt(i));
          ++i)

@@ -1,6 +1,6 @@
 orrery_module(types
   SOURCES
-    keys/collection_key.cpp keys/element.cpp keys/expiry.cpp keys/key_view.cpp keys/type_table.cpp
+    keys/collection_key.cpp keys/deck_walk.cpp keys/element.cpp keys/expiry.cpp keys/key_view.cpp keys/type_table.cpp
     keys/wide_integer.cpp
     derived/counted_index.cpp derived/counted_index_writer.cpp derived/derived_index.cpp derived/index_node.cpp
     derived/key_census.cpp derived/key_summary.cpp derived/open_index.cpp

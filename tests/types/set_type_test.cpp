@@ -152,6 +152,33 @@ TEST_F(SetTypeTest, DrawsInOneTransactionFollowItsChanges) {
   EXPECT_EQ(Show(0), left);
 }
 
+TEST_F(SetTypeTest, DeckGivesTheSameElementsAsTheRows) {
+  const auto insert = [](SetKey* key, int first, int count) {
+    for (int i = first; i < first + count; ++i) key->Insert(std::to_string(i));
+  };
+  std::array<std::vector<std::string>, 2> drawn;
+  for (size_t side = 0; side < 2; ++side) {
+    Run(side, [&](SetKey& key) { insert(&key, 0, 3000); });
+    sides_[side].Run([&](Transaction& transaction) {
+      Chance chance(1);
+      for (int round = 1; round < 8000; ++round) {
+        transaction.NextCommand();
+        if (side == 1) transaction.DeckOf("ends the deck of the set");
+        if (round == 1000) transaction.RemoveScope(storage::KeyPrefix(0, "key"));
+        SetKey key(&transaction, 0, "key");
+        if (key.empty() || round % 7 == 0) insert(&key, round, key.empty() ? 200 : 1);
+        if (round == 2000) insert(&key, 10'000, 2000);
+        drawn[side].push_back(key.Sample(1, &chance).front());
+        if (round % 5 != 0) key.Erase(drawn[side].back());
+      }
+      EXPECT_EQ(transaction.DeckOf(storage::KeyPrefix(0, "key") + static_cast<char>(storage::RowTag::kSet))
+                    ->pages.empty(),
+                side == 1);
+    });
+  }
+  EXPECT_TRUE(drawn[0] == drawn[1]);
+}
+
 TEST_F(SetTypeTest, RandomCommandsOnBothSidesConverge) {
   const auto seed = std::random_device()();
   SCOPED_TRACE("seed " + std::to_string(seed));

@@ -1,20 +1,26 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "orrery/base/packed_strings.h"
-
 namespace orrery::storage {
 
-/// A list from which the commands of one transaction draw a collection's elements at random. A search in the
-/// rows would have to pass all that they have removed.
+/// A copy of a collection's elements, from which the commands of one transaction draw at random. A walk over
+/// the rows would have to pass all that they have removed. An element is the end of its row's key here.
 struct Deck {
-  std::string prefix;  ///< of the elements' rows
-  uint64_t draws = 0;  ///< without the list
-  PackedStrings elements = {};
-  std::vector<uint32_t> left = {};  ///< indexes of these, without those that a draw has found removed
+  /// Sorted.
+  using Page = std::vector<std::string>;
+
+  std::string prefix;   ///< of the elements' rows
+  uint64_t now_ms = 0;  ///< decides which of them have expired
+  uint64_t draws = 0;   ///< without pages
+  /// Equal parts of the hash order. A page is read when a draw first needs it.
+  std::vector<std::optional<Page>> pages = {};
+  size_t bytes = 0;                       ///< of their elements
+  std::vector<std::string> changed = {};  ///< the pages may be wrong about these
 };
 
 }  // namespace orrery::storage

@@ -146,8 +146,8 @@ class Transaction {
   }
   /// Call this before each command, if a copy of the slot must draw the same elements.
   void SetSeed(uint64_t seed) { seed_ = seed; }
-  /// The deck for the rows under the prefix, which replaces any other. A new cell there ends it. Null if a
-  /// seed is set, because a draw from a deck also depends on earlier reads.
+  /// The deck for the rows under the prefix, which replaces any other. The transaction notes its
+  /// changes there, or ends the deck if they are many.
   Deck* DeckOf(std::string_view prefix);
   /// Drops the changes of all commands.
   void Discard();
@@ -400,6 +400,7 @@ class Transaction {
   }
   const causality::Cell* LatestOwnIncrement(const causality::Row& row) const;
   void AddCell(std::string_view row_key, causality::Cell&& cell);
+  void NoteChangeInDeck(std::string_view row_key);
   void CountChange(std::string_view row_key, size_t payload_bytes);
   void CheckSize();
   void NoteCollection(std::string_view row_key);

@@ -99,8 +99,6 @@ class CollectionKey : public KeyView {
   bool ShowsJustStoredRows() const;
   std::string ElementAfter(uint64_t order, uint64_t steps) const;
   std::string SampleOne(Chance* chance) const;
-  std::optional<std::string> DrawFromDeck(Chance* chance) const;
-  void Fill(storage::Deck* deck) const;
   bool SamplesAll(uint64_t n) const;
   void ShuffleFirst(uint64_t n, Chance* chance, std::vector<std::string>* elements) const;
   bool Shows() const { return type() == own_type_; }

@@ -1,7 +1,6 @@
 #include "orrery/types/collection_key.h"
 
 #include <algorithm>
-#include <numeric>
 #include <optional>
 #include <set>
 #include <utility>
@@ -10,6 +9,7 @@
 #include "orrery/base/marks.h"
 #include "orrery/storage/slot_row_key.h"
 #include "orrery/types/key_summary.h"
+#include "types/keys/deck_walk.h"
 #include "types/keys/type_table.h"
 
 namespace orrery::types {
@@ -70,6 +70,9 @@ std::string CollectionKey::ElementAfter(uint64_t order, uint64_t steps) const {
                                                               kSkipsWithoutBreakMax);
     cursor->Skip(steps);
     if (cursor->Valid()) return std::string(ElementOf(tag(), cursor->key().substr(prefix.size())));
+  } else if (transaction().changed()) {
+    DeckWalk deck(*this, elements_prefix_, &transaction());
+    if (auto element = deck.ElementAfter(order, steps)) return std::move(*element);
   }
   std::optional<std::string> found;
   const auto walk = [&](std::string_view element, const storage::Transaction::ShownRow&) {
@@ -89,7 +92,6 @@ std::string CollectionKey::SampleOne(Chance* chance) const {
   constexpr uint64_t kOrders = uint64_t{1} << kElementOrderBits;
   // Elements may fill only a small part of the order, for example after a scan has removed the others.
   constexpr int kTriesMax = 32;
-  if (auto element = DrawFromDeck(chance)) return std::move(*element);
   if (Count() <= kSampleAllMax) return ElementAfter(0, chance->Below(Count()));
   for (int tries = 1;; ++tries) {
     const uint64_t point = chance->Below(kOrders);
@@ -97,37 +99,6 @@ std::string CollectionKey::SampleOne(Chance* chance) const {
     const bool is_near = (ElementOrder(element) - point) % kOrders < kOrders / Count() * kMeanGapsMax;
     if (is_near || tries == kTriesMax || !transaction().status().ok()) return element;
   }
-}
-
-// Returns nullopt until the transaction has drawn so often that a list of all elements pays.
-std::optional<std::string> CollectionKey::DrawFromDeck(Chance* chance) const {
-  constexpr uint64_t kDrawsMin = 32, kElementsPerDraw = 16;
-  storage::Deck* const deck = transaction().changed() ? transaction().DeckOf(elements_prefix_) : nullptr;
-  if (deck == nullptr) return std::nullopt;
-  if (deck->left.empty() && ++deck->draws > std::max(kDrawsMin, Count() / kElementsPerDraw)) Fill(deck);
-  while (!deck->left.empty() && transaction().status().ok()) {
-    uint32_t& index = deck->left[chance->Below(deck->left.size())];
-    if (Contains(deck->elements[index])) return std::string(deck->elements[index]);
-    index = deck->left.back();
-    deck->left.pop_back();
-  }
-  return std::nullopt;
-}
-
-// Leaves the deck empty if the elements are too large.
-void CollectionKey::Fill(storage::Deck* deck) const {
-  constexpr size_t kBytesMax = size_t{64} << 20;
-  PackedStrings elements;
-  VisitShown({}, [&](std::string_view element, const auto&) {
-    if (elements.bytes() + element.size() > kBytesMax) return false;
-    elements.Append(element);
-    return true;
-  });
-  deck->draws = 0;
-  if (elements.size() != Count()) return;
-  deck->elements = std::move(elements);
-  deck->left.resize(Count());
-  std::iota(deck->left.begin(), deck->left.end(), 0);
 }
 
 // Whether one full scan is cheaper than a scan per sample.
