@@ -27,6 +27,6 @@ orrery_module(storage
     transaction_changes.cpp
     transaction_event.cpp
     transaction_walks.cpp
-  DEPS orrery_causality orrery_base Threads::Threads)
+  DEPS orrery_runtime orrery_causality orrery_base Threads::Threads)
 # PRIVATE, so that modules that link storage do not see RocksDB's headers.
 target_link_libraries(orrery_storage PRIVATE PkgConfig::rocksdb PkgConfig::isal PkgConfig::absl_btree)

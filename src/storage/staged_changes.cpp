@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orrery/base/marks.h"
+#include "orrery/runtime/lazily_freed.h"
 #include "orrery/storage/range_removal.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/storage/slot_row_key.h"
@@ -65,7 +66,12 @@ StagedChanges::StagedChanges(const RowStore& store, RowObserver* observer, SlotI
 }
 
 StagedChanges::~StagedChanges() {
+  constexpr size_t kFreedAtOnceMax = 4096;
   CloseDerivedEntries();
+  if (view_->pending().capacity() + scopes_.size() + pasts_.size() <= kFreedAtOnceMax) return;
+  runtime::FreeLazily(std::move(view_));
+  runtime::FreeLazily(std::make_shared<ScopeSet>(std::move(scopes_)));
+  runtime::FreeLazily(std::make_shared<decltype(pasts_)>(std::move(pasts_)));
 }
 
 const RowStore& StagedChanges::view() const {
@@ -250,14 +256,6 @@ Status StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* 
     rows->clear();
   };
   return VisitChanged({}, move, after_row);
-}
-
-void StagedChanges::Discard(const std::function<void()>& after_row) {
-  CloseDerivedEntries();
-  for (; !scopes_.empty(); after_row()) scopes_.TakeFirst();
-  for (; !pasts_.empty(); after_row()) pasts_.erase(pasts_.begin());
-  view_->DiscardSlowly(after_row);
-  bytes_ = 0;
 }
 
 }  // namespace orrery::storage

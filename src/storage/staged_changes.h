@@ -22,6 +22,7 @@ class StagedChanges {
  public:
   /// `store` and `observer` must outlive this object. `dot` is that of the event.
   StagedChanges(const RowStore& store, RowObserver* observer, SlotId slot, const causality::Dot& dot);
+  /// Leaves many changes to a helper thread, which frees them.
   ~StagedChanges();
 
   const RowStore& view() const;
@@ -36,12 +37,10 @@ class StagedChanges {
   [[nodiscard]] Status ChangeRow(const std::string& row_key, const std::vector<causality::CellId>& removed,
                                  const causality::Row& after);
 
-  /// Puts all changes into the event. See Transaction::TakeEvent for `rows` and `sink`. Only Discard may
-  /// follow.
+  /// Puts all changes into the event. See Transaction::TakeEvent for `rows` and `sink`. No other call
+  /// may follow.
   [[nodiscard]] Status MoveInto(causality::Event* event, std::vector<RowUpdate>* rows, ChangeSink* sink,
                                 const AfterPiece& after_row);
-  /// Drops all changes, one at a time. after_row may pause.
-  void Discard(const std::function<void()>& after_row);
 
  private:
   class Overlay;

@@ -237,7 +237,7 @@ void Transaction::Discard() {
   deck_.reset();
   key_events_.clear();
   store_ = &stored_;
-  if (const auto staged = std::move(staged_)) staged->Discard([this] { MayTakeBreak(); });
+  staged_.reset();
   for (; !scopes_.empty(); MayTakeBreak()) scopes_.TakeFirst();
   ForgetTouched();
   has_changes_ = false;

@@ -9,8 +9,8 @@
 namespace orrery::replication {
 namespace {
 
-constexpr size_t kShadowBytesMax = size_t{16} << 20;
-constexpr size_t kAllShadowsBytesMax = size_t{64} << 20;
+// Enough for a million small changes. Without its shadow, a script takes ten times as long for each call.
+constexpr size_t kAllShadowsBytesMax = size_t{256} << 20;
 constexpr size_t kGuessesPerTurn = 64;
 constexpr size_t kLateWritesPerGuess = 64;
 constexpr int kSilentTicksMax = 3;
@@ -35,6 +35,7 @@ void Guesser::Shadow::DropWrites() {
 
 // A script of this loop submits its next call from the callback. Its real steps then leave together.
 void Guesser::Run() {
+  if (!silent_.empty()) ForgetSomeSilent();
   rows_in_turn_ = 0;
   for (size_t left = kGuessesPerTurn;
        left > 0 && !arrived_.empty() && rows_in_turn_ < context_.options.guess_rows_max; --left) {
@@ -138,7 +139,7 @@ bool Guesser::Recount(Shadow* shadow) {
   const size_t changed_bytes = shadow->changes ? shadow->changes->ChangedBytes() : 0;
   shadow_bytes_ -= std::exchange(shadow->bytes, changed_bytes + shadow->writes_bytes);
   shadow_bytes_ += shadow->bytes;
-  return shadow->bytes <= kShadowBytesMax && shadow_bytes_ <= kAllShadowsBytesMax;
+  return shadow_bytes_ <= kAllShadowsBytesMax;
 }
 
 // Returns whether the command has run to its end. After a read that has not, the shadow is as before.
@@ -169,15 +170,30 @@ bool Guesser::AdmitLargeString() {
 // A long script comes back to a slot after seconds.
 void Guesser::Tick() {
   std::ranges::sort(heard_);
-  for (const SlotId slot : std::vector(shadows_.slots())) {
+  for (const SlotId slot : shadows_.slots()) {
     Shadow& shadow = *shadows_.Find(slot);
     if (std::ranges::binary_search(heard_, shadow.attempt.transaction)) {
       shadow.silent_ticks = 0;
     } else if (++shadow.silent_ticks == kSilentTicksMax) {
-      Forget(slot);
+      silent_.push_back(slot);
     }
   }
   heard_.clear();
+}
+
+// One script may leave a shadow in every slot.
+void Guesser::ForgetSomeSilent() {
+  constexpr size_t kBytesPerTurn = size_t{1} << 20, kBytesPerShadow = 4096;
+  for (size_t bytes = 0; !silent_.empty(); silent_.pop_back()) {
+    if (bytes >= kBytesPerTurn) {
+      ORRERY_MARK("silent shadows left for a later turn");
+      return;
+    }
+    const Shadow* const shadow = shadows_.Find(silent_.back());
+    if (shadow == nullptr || shadow->silent_ticks < kSilentTicksMax) continue;
+    bytes += kBytesPerShadow + shadow->bytes;
+    Forget(silent_.back());
+  }
 }
 
 }  // namespace orrery::replication

@@ -28,9 +28,9 @@ class Guesser final : private storage::Breaks {
   void Submit(PendingPtr pending) { arrived_.push_back(std::move(pending)); }
   /// Answers the first requests. REQUIRES: no slot is being changed.
   void Run();
-  /// Forgets the transactions that have been silent in all slots for a few calls.
+  /// Finds the transactions that have been silent in all slots for a few calls. Run then forgets them.
   void Tick();
-  bool has_work() const { return !arrived_.empty(); }
+  bool has_work() const { return !arrived_.empty() || !silent_.empty(); }
 
  private:
   /// What one attempt has changed in a slot so far.
@@ -55,6 +55,7 @@ class Guesser final : private storage::Breaks {
   enum class Progress : uint8_t { kDone, kSkipped, kShadowLost };
 
   void Forget(SlotId slot);
+  void ForgetSomeSilent();
   Shadow* ShadowFor(const Request& request);
   StepReply Guess(Request&& request);
   Progress CatchUp(const Request& request, Shadow* shadow);
@@ -75,6 +76,7 @@ class Guesser final : private storage::Breaks {
   const Request* running_request_ = nullptr;
   size_t rows_in_turn_ = 0;
   std::vector<TransactionId> heard_;  ///< since the last tick
+  std::vector<SlotId> silent_;        ///< their shadows are to be forgotten
 };
 
 }  // namespace orrery::replication

@@ -27,11 +27,6 @@ class BufferedRowStore : public RowStore {
   Status Commit(Durability durability) final;
   std::unique_ptr<Snapshot> TakeSnapshot(std::span<const SlotId> slots) final;
   const PendingBatch& pending() const { return pending_; }
-  /// Drops the pending changes. See PendingBatch::ClearSlowly.
-  void DiscardSlowly(const std::function<void()>& after_each) {
-    pending_.ClearSlowly(after_each);
-    gaps_.Clear();
-  }
 
  protected:
   /// Like View, but without pending changes. hash: HashRow(table, key).

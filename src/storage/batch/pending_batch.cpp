@@ -151,15 +151,6 @@ const std::string* PendingBatch::DeletedUntil(Table table, std::string_view key)
   return IsBeforeEnd(key, end) ? &end : nullptr;
 }
 
-void PendingBatch::ClearSlowly(const std::function<void()>& after_each) {
-  for (PerTable& of : tables_) {
-    for (; !of.prefixes.empty(); after_each()) of.prefixes.erase(of.prefixes.begin());
-    for (; !of.order.empty(); after_each()) of.order.erase(of.order.begin());
-  }
-  for (used_ = 0; !entries_.empty(); after_each()) entries_.pop_back();
-  Clear();
-}
-
 void PendingBatch::Clear() {
   for (PerTable& of : tables_) {
     of.changes = 0;

@@ -57,12 +57,12 @@ class PendingBatch {
   /// Takes back the change of a key. REQUIRES: there is one.
   void Retract(Table table, std::string_view key, uint64_t hash);
   void Clear();
-  /// Like Clear, for a batch that may be huge. It frees one thing at a time, and after_each may pause.
-  void ClearSlowly(const std::function<void()>& after_each);
 
   /// The total size of all values that were put, including those that were replaced or deleted since.
   size_t value_bytes() const { return value_bytes_; }
   bool empty() const { return used_ == 0 && prefix_count_ == 0; }
+  /// The number of changes and prefixes for which it has memory.
+  size_t capacity() const { return entries_.size() + prefix_count_; }
   /// Whether the batch changes anything in the table.
   bool Touches(Table table) const { return !Of(table).prefixes.empty() || Of(table).changes > 0; }
 

@@ -82,7 +82,7 @@ bool DeckWalk::Load(size_t page) {
 
 // Counts an element that the page is about to get. If a collection has grown much, it needs more pages.
 bool DeckWalk::Admits(size_t element_bytes, const Page& page) {
-  constexpr size_t kBytesMax = size_t{32} << 20;  // it is freed in one step
+  constexpr size_t kBytesMax = size_t{64} << 20;
   constexpr size_t kPageElementsMax = 32 * kElementsPerPage;
   deck_.bytes += sizeof(std::string) + element_bytes;
   return deck_.bytes <= kBytesMax && page.size() < kPageElementsMax;

@@ -126,6 +126,31 @@ TEST(GuessScenario, FetchOfRowsThatTheScriptHasWrittenIsNotGuessed) {
   s.Settle();
 }
 
+TEST(GuessScenario, GuessesGoOnAfterManyMegabytesOfChanges) {
+  Scenario s;
+  s.Do(0, 'a', "SET", {"0"});
+  s.RunFor(2'000'000);
+  const uint64_t guessed = Times("reply of a step guessed");
+  const char* const script =
+      "local n, value = 0, string.rep('v', 50000) "
+      "for i = 1, 500 do n = n + redis.call('HSET', ARGV[1], i, value) end "
+      "redis.call('DEL', ARGV[1]) return n";
+  EXPECT_EQ(s.Await(s.Send(s.home(1), {"EVAL", script, "0", s.Key('a') + ":hash"})), ":500\r\n");
+  EXPECT_GT(Times("reply of a step guessed"), guessed + 450);
+  s.Settle();
+}
+
+TEST(GuessScenario, ShadowsOfAWideScriptGoInSeveralTurns) {
+  Scenario s;
+  s.RunFor(2'000'000);
+  const uint64_t left = Times("silent shadows left for a later turn");
+  const char* const script = "local n = 0 for i = 1, 3000 do n = n + redis.call('EXISTS', i) end return n";
+  EXPECT_EQ(s.Await(s.Send(s.home(1), {"EVAL", script, "0"})), ":0\r\n");
+  s.RunFor(1'000'000);
+  EXPECT_GT(Times("silent shadows left for a later turn"), left);
+  s.Settle();
+}
+
 TEST(GuessScenario, GuessesGoOnAfterAnEventThatCameBeforeTheHold) {
   Scenario s;
   s.Do(0, 'a', "SET", {"0"});
