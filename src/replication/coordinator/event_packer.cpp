@@ -28,20 +28,21 @@ void EventPacker::Take(std::span<const causality::RowChange> changes,
   }
 }
 
-void EventPacker::Pack(Execution* execution) {
-  causality::Event& event = execution->event;
-  Check(event.changes, execution->rows);
-  for (; !execution->rows.empty(); breaks_.AfterRow()) execution->rows.pop_back();
+causality::EventPtr EventPacker::Pack(causality::Event* rest, std::vector<storage::RowUpdate>* rows) {
+  causality::Event& event = *rest;
+  causality::EventPtr packed;
+  Check(event.changes, *rows);
+  for (; !rows->empty(); breaks_.AfterRow()) rows->pop_back();
   if (status_.ok()) {
     const auto after_row = std::bind_front(&storage::Breaks::AfterRow, &breaks_);
-    execution->packed = std::make_shared<const causality::EncodedEvent>(causality::EncodedEvent{
+    packed = std::make_shared<const causality::EncodedEvent>(causality::EncodedEvent{
         event.slot, event.dot, causality::EncodeLargeEvent(event, after_row, std::move(taken_))});
-    status_ = CheckEventSize(options_, execution->packed->bytes.size());
+    status_ = CheckEventSize(options_, packed->bytes.size());
   }
   for (; !event.changes.empty(); event.changes.pop_back())
     breaks_.AfterRow(ContentBytesOf(event.changes.back()));
   for (; !event.scopes.empty(); breaks_.AfterRow()) event.scopes.pop_back();
-  execution->status = std::move(status_);
+  return status_.ok() ? packed : nullptr;
 }
 
 }  // namespace orrery::replication

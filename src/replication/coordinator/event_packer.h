@@ -2,12 +2,12 @@
 
 #include <cstddef>
 #include <span>
+#include <vector>
 
 #include "orrery/causality/event.h"
 #include "orrery/storage/breaks.h"
 #include "orrery/storage/stored_row.h"
 #include "replication/context/shard_options.h"
-#include "replication/coordinator/execution.h"
 #include "replication/coordinator/request_rows.h"
 
 namespace orrery::replication {
@@ -28,8 +28,10 @@ class EventPacker final : public storage::ChangeSink {
     return content_bytes_ > 0 || NeedsSlices(options_.slices, rest);
   }
 
-  /// Sets `packed`, and frees what that replaces. Sets the status if the event is too large.
-  void Pack(Execution* execution);
+  /// Encodes the event, and frees its scopes, changes and rows. Returns null if status() says that it is too
+  /// large.
+  causality::EventPtr Pack(causality::Event* rest, std::vector<storage::RowUpdate>* rows);
+  const Status& status() const { return status_; }
 
  private:
   void Check(std::span<const causality::RowChange> changes, std::span<const storage::RowUpdate> rows);

@@ -225,11 +225,16 @@ void RequestRunner::RefuseWithoutRoom(Execution* execution, const EventPacker& p
 
 void RequestRunner::PackIfLarge(Execution* execution, EventPacker* packer) {
   if (!execution->has_event || !packer->IsLarge(execution->event)) return;
-  packer->Pack(execution);
+  execution->packed = packer->Pack(&execution->event, &execution->rows);
+  execution->status = packer->status();
   if (!execution->status.ok()) return;
   execution->step_bytes += execution->packed->bytes.size();
-  context_.room.TakeForEvent(execution->event.slot, execution->packed->bytes.size());
-  while (long_commands_.can_pause() && !context_.slots->StoreAhead(execution->packed)) long_commands_.Take();
+  StoreAhead(execution->packed);
+}
+
+void RequestRunner::StoreAhead(const causality::EventPtr& packed) {
+  context_.room.TakeForEvent(packed->slot, packed->bytes.size());
+  while (long_commands_.can_pause() && !context_.slots->StoreAhead(packed)) long_commands_.Take();
 }
 
 bool RequestRunner::Conclude(Execution* execution) {
@@ -272,6 +277,9 @@ std::string RequestRunner::DryRun(const CoordinatedSlot& slot, const Request& re
 void RequestRunner::ExecuteStep(Execution* execution, storage::Transaction&& fresh, EventPacker* packer) {
   const Request& request = execution->pending->request;
   SlotHolds::Effect effect = holds_.Run(request, std::move(fresh), packer);
+  // The step that applies a part cannot pause.
+  if (effect.packed != nullptr && !effect.event && !ORRERY_MUTATION("parts-stored-in-one-step"))
+    StoreAhead(effect.packed);
   execution->brings_late_part = effect.brings_late_part;
   // These replies let recovery deliver a record's parts, or remove the record. If we had the only copy and
   // then lost it, half a transaction would remain.
@@ -287,6 +295,7 @@ void RequestRunner::ExecuteStep(Execution* execution, storage::Transaction&& fre
   execution->is_part = request.step->kind == Step::Kind::kApply;
   execution->event = std::move(*effect.event);
   execution->rows = std::move(effect.rows);
+  execution->packed = std::move(effect.packed);
 }
 
 // Applies and replicates a part whose hold is gone. Returns whether its commit record may go. Until the part

@@ -88,6 +88,7 @@ class RequestRunner final : private storage::FoldRule, private storage::ExpiryWi
   void RunBody(Execution* execution, storage::Transaction* transaction);
   void ExecuteCommand(Execution* execution, storage::Transaction* transaction, EventPacker* packer);
   void ExecuteStep(Execution* execution, storage::Transaction&& fresh, EventPacker* packer);
+  void StoreAhead(const causality::EventPtr& packed);
   bool Conclude(Execution* execution);
   bool AdoptPart(const CoordinatedSlot& slot, std::string_view bytes);
   void Fail(Execution* execution, const Status& status);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orrery/base/marks.h"
+#include "orrery/base/text.h"
 #include "orrery/storage/row_key.h"
 #include "replication/context/tick.h"
 #include "replication/coordinator/request_rows.h"
@@ -106,8 +107,7 @@ void SlotHolds::OnArrived(const Request& request) {
   holds_.Find(request.slot)->is_given_up = !ORRERY_MUTATION("steps-run-after-their-release");
 }
 
-SlotHolds::Effect SlotHolds::Run(const Request& request, storage::Transaction&& fresh,
-                                 storage::ChangeSink* sink) {
+SlotHolds::Effect SlotHolds::Run(const Request& request, storage::Transaction&& fresh, EventPacker* packer) {
   const Step& step = *request.step;
   if (step.kind == Step::Kind::kReadRecords) {
     return EffectOf(&fresh, causality::EncodeRow(fresh.Get(storage::kCommitRecordsRow)));
@@ -121,13 +121,13 @@ SlotHolds::Effect SlotHolds::Run(const Request& request, storage::Transaction&& 
     hold = holds_.Emplace(request.slot, std::move(fresh), step.attempt, token, clock);
   }
   if (step.kind == Step::Kind::kApply) return Apply(request, hold);
-  if (hold != nullptr && hold->attempt == step.attempt) return RunAsHolder(request, hold, sink);
+  if (hold != nullptr && hold->attempt == step.attempt) return RunAsHolder(request, hold, packer);
   if (!step.takes_hold()) return OnlyVerdict(StepReply::Verdict::kLost);
   ORRERY_MARK("transaction yields to an older one");
   return OnlyVerdict(StepReply::Verdict::kYield);
 }
 
-SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold, storage::ChangeSink* sink) {
+SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold, EventPacker* packer) {
   const Step& step = *request.step;
   hold->via = request.entry;
   // A step that comes again after a broken link may belong to an attempt that has long ended.
@@ -142,7 +142,7 @@ SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold, sto
     if (!is_dropped && !hold->part && !hold->changes.changed())
       effect.key_events = std::move(hold->changes.key_events());
     hold->changes.Discard();  // unlike the destructor, this takes breaks
-    holds_.Erase(request.slot);
+    GiveUp(request.slot);
     return effect;
   }
   if (step.kind == Step::Kind::kRenew) {
@@ -160,14 +160,14 @@ SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold, sto
   if (step.kind == Step::Kind::kPrepare) {
     hold->has_all_slots = true;
     Effect effect{.reply = {.token = hold->token}};
-    Prepare(hold, &effect);
+    Prepare(hold, packer, &effect);
     return effect;
   }
   if (step.kind == Step::Kind::kAddPiece) return AddPiece(request, hold);
-  return step.kind == Step::Kind::kCommit ? Commit(request, hold, sink) : RunCommand(request, hold);
+  return step.kind == Step::Kind::kCommit ? Commit(request, hold, packer) : RunCommand(request, hold, packer);
 }
 
-SlotHolds::Effect SlotHolds::RunCommand(const Request& request, Hold* hold) {
+SlotHolds::Effect SlotHolds::RunCommand(const Request& request, Hold* hold, EventPacker* packer) {
   ++hold->steps;
   Effect effect{.reply = {.token = hold->token}};
   if (PayloadOf(request).empty()) return effect;  // it only takes the hold
@@ -185,21 +185,34 @@ SlotHolds::Effect SlotHolds::RunCommand(const Request& request, Hold* hold) {
   effect.reply.verdict = StepReply::Verdict::kChanged;
   // A slot with large changes stays unprepared, so that it can become the anchor.
   if (request.step->kind == Step::Kind::kLastRun && hold->bytes < kLargePartBytes && effect.status.ok())
-    Prepare(hold, &effect);
+    Prepare(hold, packer, &effect);
   return effect;
 }
 
 // Checks everything that could make the part fail later: after the commit, it must be applied.
-void SlotHolds::Prepare(Hold* hold, Effect* effect) const {
-  if (!hold->part) hold->part = hold->changes.TakeEvent(&hold->part_rows);
-  const causality::Event& part = *hold->part;
-  const auto after_change = std::bind_front(&storage::Transaction::MayTakeBreakAfter, &hold->changes);
-  effect->reply.part = NeedsSlices(context_.options.slices, part)
-                           ? causality::EncodeLargeEvent(part, after_change)
-                           : causality::EncodeEvent(part);
+void SlotHolds::Prepare(Hold* hold, EventPacker* packer, Effect* effect) const {
+  if (!hold->part) {
+    hold->changes.TakeEvent(&hold->part.emplace(), &hold->part_rows, packer);
+    if (hold->changes.status().ok() && packer->IsLarge(*hold->part)) {
+      ORRERY_MARK("part packed before its commit");
+      effect->packed = hold->packed_part = packer->Pack(&*hold->part, &hold->part_rows);
+      if (!packer->status().ok()) hold->changes.Fail(packer->status());
+    }
+  }
   effect->status = hold->changes.status();
-  if (effect->status.ok())
-    effect->status = CheckSizes(context_.options, effect->reply.part.size(), hold->part_rows);
+  if (!effect->status.ok()) return;
+  std::string& bytes = effect->reply.part;
+  if (hold->packed_part == nullptr) {
+    bytes = causality::EncodeEvent(*hold->part);
+    effect->status = CheckSizes(context_.options, bytes.size(), hold->part_rows);
+    return;
+  }
+  bytes.reserve(hold->packed_part->bytes.size());
+  for (std::string_view rest = hold->packed_part->bytes; !rest.empty();) {
+    const std::string_view piece = TakeFront(&rest, kMovedPieceBytes);
+    bytes.append(piece);
+    hold->changes.MayTakeBreakAfter(piece.size());
+  }
 }
 
 SlotHolds::Effect SlotHolds::AddPiece(const Request& request, Hold* hold) {
@@ -229,13 +242,22 @@ SlotHolds::Effect SlotHolds::Apply(const Request& request, Hold* hold) {
     hold->lease_ms = 0;  // the next tick finds out whether the part got in
     return {.brings_late_part = true};
   }
-  Effect effect{.event = std::move(hold->part), .rows = std::move(hold->part_rows)};
+  Effect effect{.event = std::move(hold->part),
+                .rows = std::move(hold->part_rows),
+                .packed = std::move(hold->packed_part)};
   effect.reply.changed_bytes =
       kBytesPerErasedRow *
       context_.slots->At(request.slot).StepsToErase(*effect.event, context_.options.slices);
   effect.key_events = std::move(hold->changes.key_events());
   holds_.Erase(request.slot);
   return effect;
+}
+
+void SlotHolds::GiveUp(SlotId slot) {
+  SlotReplica& replica = context_.slots->At(slot);
+  if (replica.HasStoredAhead(holds_.Find(slot)->packed_part) && !ORRERY_MUTATION("pieces-outlive-their-hold"))
+    replica.DropStoredAhead();
+  holds_.Erase(slot);
 }
 
 // ---- leases ----
@@ -273,7 +295,7 @@ std::vector<SlotHolds::Lapsed> SlotHolds::Tick() {
     const bool has_arrived = hold.part && clock.Covers(hold.part->dot);
     if (hold.lease_ms == 0 || has_arrived) lapsed.push_back({slot, hold.part && !has_arrived});
   }
-  for (const Lapsed& one : lapsed) holds_.Erase(one.slot);
+  for (const Lapsed& one : lapsed) GiveUp(one.slot);
   return lapsed;
 }
 

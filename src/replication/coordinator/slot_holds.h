@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "replication/context/shard_context.h"
+#include "replication/coordinator/event_packer.h"
 #include "replication/protocol/step.h"
 #include "replication/slots/slot_map.h"
 
@@ -25,6 +26,9 @@ class SlotHolds {
     /// The slot's next event, with its rows as from Transaction::TakeEvent.
     std::optional<causality::Event> event = {};
     std::vector<storage::RowUpdate> rows = {};
+    /// A part that needs slices. With `event`, it takes the place of that event's changes. Without, it has
+    /// just been prepared.
+    causality::EventPtr packed = {};
     /// The step's part must be applied like an event of another coordinator.
     bool brings_late_part = false;
     std::vector<storage::KeyEvent> key_events = {};
@@ -54,9 +58,9 @@ class SlotHolds {
   /// Roughly the size of the hold's changes.
   size_t BytesOf(SlotId slot) const;
 
-  /// fresh: a new transaction for the slot's next event. sink: gets most changes of a large commit.
+  /// fresh: a new transaction for the slot's next event. packer: for a large commit or part.
   /// REQUIRES: request.step, and !MustWait(request).
-  Effect Run(const Request& request, storage::Transaction&& fresh, storage::ChangeSink* sink);
+  Effect Run(const Request& request, storage::Transaction&& fresh, EventPacker* packer);
 
   /// Call this before a step waits in line. After a release, the holder's earlier steps need not run.
   void OnArrived(const Request& request);
@@ -80,20 +84,22 @@ class SlotHolds {
     std::string waiter_error = {};
     std::optional<causality::Event> part = {};  ///< set once prepared
     std::vector<storage::RowUpdate> part_rows = {};
-    bool has_all_slots = false;  ///< the attempt waits for no other slot
-    bool is_given_up = false;    ///< its release waits in line
-    uint64_t pieces = 0;         ///< of its commit record
+    causality::EventPtr packed_part = {};  ///< has the changes of a part that needs slices
+    bool has_all_slots = false;            ///< the attempt waits for no other slot
+    bool is_given_up = false;              ///< its release waits in line
+    uint64_t pieces = 0;                   ///< of its commit record
   };
 
   static bool IsPartOf(const Hold& hold, const Request& request);
   static void ShortenLease(Hold* hold);
   bool IsCurrent(SlotId slot, const Hold& hold) const;
-  Effect RunAsHolder(const Request& request, Hold* hold, storage::ChangeSink* sink);
-  Effect RunCommand(const Request& request, Hold* hold);
-  void Prepare(Hold* hold, Effect* effect) const;
+  Effect RunAsHolder(const Request& request, Hold* hold, EventPacker* packer);
+  Effect RunCommand(const Request& request, Hold* hold, EventPacker* packer);
+  void Prepare(Hold* hold, EventPacker* packer, Effect* effect) const;
   static Effect AddPiece(const Request& request, Hold* hold);
   Effect Commit(const Request& request, Hold* hold, storage::ChangeSink* sink);
   Effect Apply(const Request& request, Hold* hold);
+  void GiveUp(SlotId slot);
 
   ShardContext& context_;
   SlotMap<Hold> holds_;

@@ -122,6 +122,45 @@ void RunUntilAnchorHasRows(Scenario* s) {
     ASSERT_TRUE(s->cluster().scheduler().now_us() < until_us && s->cluster().Step());
 }
 
+/// A script fills two sets. The slot of the second is not the anchor.
+class LargePartScenario : public LongWorkScenario {
+ protected:
+  const Call* RunUntilPartHasPieces() {
+    const char* const script =
+        "for _, key in ipairs(KEYS) do for i = 1, 300 do redis.call('SADD', key, i) end end return 1";
+    const Call* call = Send(leader_, {"EVAL", script, "2", set_, KeyIn(this, other_)});
+    RunUntil([this] { return HasPieces(); });
+    return call;
+  }
+  const replication::ShardContext& Holder() { return cluster().node(holder_).ShardOf(other_).context(); }
+  bool HasPieces() {
+    const std::string prefix = storage::SlotPrefix(other_) + replication::StoredEvent::kMark;
+    return Holder().store->Scan(storage::Table::kSlots, prefix)->Valid();
+  }
+
+  const SlotId other_ = cluster().slots()[cluster().slots()[0] == slot() ? 1 : 0];
+  const size_t holder_ = cluster().IndexOf(cluster().Homes(other_)[0]);
+  const size_t leader_ = holder_ == home(2) ? home(1) : home(2);
+};
+
+// Regression: the step that applied a part also encoded and stored it, and took no break.
+TEST_F(LargePartScenario, PartIsStoredBeforeTheCommit) {
+  const Call* call = RunUntilPartHasPieces();
+  EXPECT_TRUE(ReplicaOf(home(0)).clock().empty());
+  EXPECT_EQ(Await(call), ":1\r\n");
+  Settle();
+  EXPECT_EQ(Holder().slots->At(other_).row_count(), 300U);
+  EXPECT_FALSE(HasPieces());
+}
+
+TEST_F(LargePartScenario, PiecesGoWithTheirHold) {
+  RunUntilPartHasPieces();
+  cluster().CrashNode(leader_, SIZE_MAX, 1000);
+  RunUntil([this] { return !cluster().node(holder_).ShardOf(other_).coordinator().holds().IsHeld(other_); });
+  EXPECT_FALSE(HasPieces());
+  EXPECT_EQ(Holder().slots->At(other_).row_count(), 0U);
+}
+
 TEST(LargeTransactionScenario, PartsArriveAFewAtATime) {
   Options options = Scenario::Sizes();
   options.nodes = options.loops = 1;
