@@ -8,6 +8,8 @@
 #include <string_view>
 #include <utility>
 
+#include "orrery/base/text.h"
+
 namespace orrery {
 
 /// Is called after a piece of long work on this many bytes. It may pause.
@@ -15,15 +17,19 @@ using AfterPiece = std::function<void(size_t bytes)>;
 
 inline constexpr size_t kMovedPieceBytes = size_t{1} << 20;
 
+/// Like text->append, but a piece at a time. after_piece may be null. REQUIRES: the text has room.
+inline void AppendInPieces(std::string* text, std::string_view added, const AfterPiece& after_piece) {
+  for (; added.size() > kMovedPieceBytes && after_piece; after_piece(kMovedPieceBytes))
+    text->append(TakeFront(&added, kMovedPieceBytes));
+  text->append(added);
+}
+
 /// Like text->reserve, but copies the text a piece at a time. after_piece may be null.
 inline void ReserveInPieces(std::string* text, size_t capacity, const AfterPiece& after_piece) {
   if (text->size() <= kMovedPieceBytes || !after_piece) return text->reserve(capacity);
   std::string larger;
   larger.reserve(capacity);
-  while (larger.size() < text->size()) {
-    larger.append(*text, larger.size(), kMovedPieceBytes);
-    after_piece(kMovedPieceBytes);
-  }
+  AppendInPieces(&larger, *text, after_piece);
   *text = std::move(larger);
 }
 

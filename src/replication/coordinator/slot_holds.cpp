@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "orrery/base/marks.h"
-#include "orrery/base/text.h"
 #include "orrery/storage/row_key.h"
 #include "replication/context/tick.h"
 #include "replication/coordinator/request_rows.h"
@@ -208,11 +207,8 @@ void SlotHolds::Prepare(Hold* hold, EventPacker* packer, Effect* effect) const {
     return;
   }
   bytes.reserve(hold->packed_part->bytes.size());
-  for (std::string_view rest = hold->packed_part->bytes; !rest.empty();) {
-    const std::string_view piece = TakeFront(&rest, kMovedPieceBytes);
-    bytes.append(piece);
-    hold->changes.MayTakeBreakAfter(piece.size());
-  }
+  AppendInPieces(&bytes, hold->packed_part->bytes,
+                 std::bind_front(&storage::Transaction::MayTakeBreakAfter, &hold->changes));
 }
 
 SlotHolds::Effect SlotHolds::AddPiece(const Request& request, Hold* hold) {

@@ -56,9 +56,16 @@ RecordCutter::RecordCutter(std::vector<std::string> parts, size_t bytes) : parts
 
 std::string_view RecordCutter::NextPiece(size_t piece_bytes) {
   while (next_part_ < parts_.size() && record_.size() < cut_bytes_ + piece_bytes) {
-    const std::string part = std::move(parts_[next_part_++]);
-    AppendPart(HeadOfPart(part), &outline_);
-    AppendPart(part, &record_);
+    const std::string& part = parts_[next_part_];
+    if (copied_bytes_ == 0) {
+      AppendPart(HeadOfPart(part), &outline_);
+      Encoder(&record_).PutVarint(part.size());
+    }
+    record_.append(part, copied_bytes_, piece_bytes);
+    copied_bytes_ += piece_bytes;
+    if (copied_bytes_ < part.size()) continue;
+    std::string().swap(parts_[next_part_++]);
+    copied_bytes_ = 0;
   }
   const std::string_view piece = std::string_view(record_).substr(cut_bytes_, piece_bytes);
   cut_bytes_ += piece.size();

@@ -42,6 +42,7 @@ class RecordCutter {
  private:
   std::vector<std::string> parts_;
   size_t next_part_ = 0;
+  size_t copied_bytes_ = 0;  ///< of that part
   std::string record_;
   size_t cut_bytes_ = 0;
   std::string outline_;

@@ -65,9 +65,15 @@ void SetStep(const Step& step, Request* request) {
   request->step = std::make_shared<const Step>(step);
 }
 
-Request StepRequest(const SessionOptions& session, SlotId slot, const Step& step, std::string_view payload) {
+Request StepRequest(const SessionOptions& session, SlotId slot, const Step& step, std::string_view payload,
+                    const BytesOwner& owner) {
   Request request(session, slot);
-  request.args.Append(payload);
+  if (owner != nullptr && payload.size() >= kLargePartBytes) {
+    const SharedStringsPtr shared = ShareStrings({payload}, owner);
+    request.args.Assign(shared->strings, shared);
+  } else {
+    request.args.Append(payload);
+  }
   SetStep(step, &request);
   return request;
 }
@@ -88,7 +94,9 @@ std::string EncodeStepReply(StepReply reply, const AfterPiece& after_piece) {
   }
   std::string bytes;
   bytes.reserve(head.bytes().size() + reply.part.size() + reply.body.size());
-  bytes.append(head.bytes()).append(reply.part).append(reply.body);
+  bytes.append(head.bytes());
+  AppendInPieces(&bytes, reply.part, after_piece);
+  AppendInPieces(&bytes, reply.body, after_piece);
   return bytes;
 }
 
@@ -99,11 +107,15 @@ std::optional<StepReply> TakeStepReply(Response* response) {
   reply.verdict = static_cast<StepReply::Verdict>(in.GetU8());
   reply.token = in.GetU64();
   reply.changed_bytes = in.GetVarint();
-  reply.part = in.GetBytes();
+  const std::string_view part = in.GetBytes();
   // A RESP error begins with '-', which is not a verdict.
   if (!in.ok() || reply.verdict > StepReply::Verdict::kLost) return std::nullopt;
-  reply.body = std::move(response->reply);
-  reply.body.erase(0, reply.body.size() - in.remaining());
+  // A large part or body keeps the memory. A copy would need fresh pages, which take much longer.
+  const bool is_large_part = in.remaining() == 0 && part.size() >= kLargePartBytes;
+  if (!is_large_part) reply.part = part;
+  std::string& last = is_large_part ? reply.part : reply.body;
+  last = std::move(response->reply);
+  last.erase(0, last.size() - (is_large_part ? part.size() : in.remaining()));
   return reply;
 }
 

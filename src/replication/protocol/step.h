@@ -77,9 +77,9 @@ Step DecodeStep(Decoder* in);
 
 /// Makes the request a step, with the quorums that this step needs.
 void SetStep(const Step& step, Request* request);
-/// The request for a step that runs no command.
+/// The request for a step that runs no command. It borrows a large payload if that has an owner.
 Request StepRequest(const SessionOptions& session, SlotId slot, const Step& step,
-                    std::string_view payload = {});
+                    std::string_view payload = {}, const BytesOwner& owner = nullptr);
 std::string_view PayloadOf(const Request& request);
 
 struct StepReply {

@@ -11,7 +11,7 @@ PartDelivery::PartDelivery(RequestRouter* router, const SessionOptions& session,
                            size_t bytes_at_once)
     : router_(*router),
       session_(session),
-      record_(std::move(record)),
+      record_(std::make_shared<const CommitRecord>(std::move(record))),
       bytes_at_once_(ORRERY_MUTATION("all-parts-in-one-turn") ? SIZE_MAX : bytes_at_once) {}
 
 void PartDelivery::Start(std::function<void()> done) {
@@ -33,7 +33,7 @@ void PartDelivery::SendParts() {
     const bool erases = causality::HasScopes(part) && !ORRERY_MUTATION("parts-erase-for-free");
     const size_t bytes = part.size() + (erases ? erased_bytes_ : 0);
     bytes_under_way_ += bytes;
-    router_.Submit(StepRequest(session_, IdOfPart(part).first, {Step::Kind::kApply}, part),
+    router_.Submit(StepRequest(session_, IdOfPart(part).first, {Step::Kind::kApply}, part, record_),
                    [self = shared_from_this(), bytes, erases](Response response) {
                      self->OnAnswer(bytes, erases, std::move(response));
                    });
@@ -60,8 +60,9 @@ void PartDelivery::OnAnswer(size_t bytes, bool erases, Response response) {
 
 void PartDelivery::Forget() {
   PieceEncoder<causality::kDotBytesMax> dot;
-  causality::Encode(record_.dot, &dot);
-  router_.Submit(StepRequest({}, record_.anchor, {Step::Kind::kForget}, dot.bytes()), [](const Response&) {});
+  causality::Encode(record_->dot, &dot);
+  router_.Submit(StepRequest({}, record_->anchor, {Step::Kind::kForget}, dot.bytes()),
+                 [](const Response&) {});
 }
 
 }  // namespace orrery::replication

@@ -42,8 +42,8 @@ class PartDelivery : public std::enable_shared_from_this<PartDelivery> {
 
   RequestRouter& router_;
   const SessionOptions session_;
-  const CommitRecord record_;
-  const Parts parts_ = PartsOf(record_.parts);
+  const std::shared_ptr<const CommitRecord> record_;  ///< steps may borrow their parts
+  const Parts parts_ = PartsOf(record_->parts);
   size_t bytes_at_once_;
   std::function<void()> done_;
   size_t sent_ = 0;
