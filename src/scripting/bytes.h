@@ -22,7 +22,7 @@ class Output {
   size_t size() const { return bytes_.size(); }
   void Append(std::string_view bytes) {
     CheckRoom(bytes.size());
-    if (bytes.size() > Interpreter::kPieceBytes) return AppendInPieces(bytes);
+    if (bytes.size() > Interpreter::kPieceBytes) return AppendLong(bytes);
     bytes_.append(bytes);
   }
   void Append(char byte) {
@@ -57,7 +57,7 @@ class Output {
       if (!interpreter.MayGoOnAfter(bytes)) interpreter.RaiseIfEnded(lua_);
     });
   }
-  void AppendInPieces(std::string_view text) {
+  void AppendLong(std::string_view text) {
     Interpreter& interpreter = Interpreter::Of(lua_);
     if (!interpreter.AppendInPieces(text, &bytes_)) interpreter.RaiseIfEnded(lua_);
     charged_ += text.size();

@@ -11,7 +11,7 @@ void FreeLazily(std::shared_ptr<const void> garbage);
 
 /// A container that a helper thread frees if it is long, because a million elements would hold up a loop.
 /// REQUIRES: destroying an element only frees memory, and is safe on any thread.
-template <typename Container>
+template <typename Container, size_t kFreedAtOnceMax = 16'384>
 class LazilyFreed : public Container {
  public:
   using Container::Container;
@@ -24,7 +24,6 @@ class LazilyFreed : public Container {
     return *this;
   }
   ~LazilyFreed() {
-    constexpr size_t kFreedAtOnceMax = 16'384;
     if (Container::size() <= kFreedAtOnceMax) return;
     auto garbage = std::make_shared<Container>();
     garbage->swap(*this);

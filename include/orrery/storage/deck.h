@@ -20,7 +20,7 @@ struct Deck {
   uint64_t now_ms = 0;  ///< decides which of them have expired
   uint64_t draws = 0;   ///< without pages
   /// Equal parts of the hash order. A page is read when a draw first needs it.
-  runtime::LazilyFreed<std::vector<std::optional<Page>>> pages = {};
+  runtime::LazilyFreed<std::vector<std::optional<Page>>, /*kFreedAtOnceMax=*/512> pages = {};
   size_t bytes = 0;                       ///< of their elements
   std::vector<std::string> changed = {};  ///< the pages may be wrong about these
 };

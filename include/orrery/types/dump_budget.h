@@ -32,7 +32,7 @@ class DumpBudget {
     if (bytes_ > bytes_max_) in->Fail();
     AfterText(element_bytes, after_element_);
   }
-  /// Whether a packed list may have so many entries. Call it for each entry, because it may pause.
+  /// Whether a packed list may have this number of entries. Call it for each entry, because it may pause.
   bool AdmitsPackedEntries(size_t entries) {
     after_element_();
     if (entries > kPackedEntriesMax) excess_ = "a packed collection has more than 16777216 entries";

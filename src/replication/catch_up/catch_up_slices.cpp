@@ -164,7 +164,7 @@ void CatchUp::TakeWaitingEvents(SlotId slot) {
     --waiting_events_;
     waiting.arrived = 0;
     TakeEvent(from, message);
-    context_.slots->At(slot).DropStoredAhead();  // if it was not applied
+    context_.slots->At(slot).DropStoredAhead(message.event);  // if it was not applied
     if (waiting.after_merge) CountAfterMerge(slot, &waiting);
   }
   waiting_.erase(slot);

@@ -11,6 +11,7 @@ namespace {
 
 // Enough for a million small changes. Without its shadow, a script takes ten times as long for each call.
 constexpr size_t kAllShadowsBytesMax = size_t{256} << 20;
+constexpr size_t kKeptWritesBytesMax = size_t{16} << 20;
 constexpr size_t kGuessesPerTurn = 64;
 constexpr size_t kLateWritesPerGuess = 64;
 constexpr int kSilentTicksMax = 3;
@@ -139,7 +140,7 @@ bool Guesser::Recount(Shadow* shadow) {
   const size_t changed_bytes = shadow->changes ? shadow->changes->ChangedBytes() : 0;
   shadow_bytes_ -= std::exchange(shadow->bytes, changed_bytes + shadow->writes_bytes);
   shadow_bytes_ += shadow->bytes;
-  return shadow_bytes_ <= kAllShadowsBytesMax;
+  return shadow->writes_bytes <= kKeptWritesBytesMax && shadow_bytes_ <= kAllShadowsBytesMax;
 }
 
 // Returns whether the command has run to its end. After a read that has not, the shadow is as before.

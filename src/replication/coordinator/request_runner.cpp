@@ -375,7 +375,7 @@ AppliedEvent RequestRunner::ApplyEvent(const Execution& execution, const messagi
   context_.feed->SetWriter(&writer);
   context_.work.RunStep(execution.step_bytes, [&] {
     if (!alone && encoded == nullptr) encoded = causality::MakeEventPtr(event);
-    const size_t bytes = alone ? ContentBytesOf(event) : encoded->bytes.size();
+    const size_t bytes = encoded != nullptr ? encoded->bytes.size() : ContentBytesOf(event);
     applied.status = CheckSizes(context_.options, bytes, execution.rows);
     if (!applied.status.ok()) return;
     context_.room.TakeForEvent(slot->id, bytes);

@@ -192,6 +192,8 @@ SlotHolds::Effect SlotHolds::RunCommand(const Request& request, Hold* hold, Even
 void SlotHolds::Prepare(Hold* hold, EventPacker* packer, Effect* effect) const {
   if (!hold->part) {
     hold->changes.TakeEvent(&hold->part.emplace(), &hold->part_rows, packer);
+    hold->erased_rows =
+        context_.slots->At(hold->part->slot).StepsToErase(*hold->part, context_.options.slices);
     if (hold->changes.status().ok() && packer->IsLarge(*hold->part)) {
       ORRERY_MARK("part packed before its commit");
       effect->packed = hold->packed_part = packer->Pack(&*hold->part, &hold->part_rows);
@@ -241,18 +243,15 @@ SlotHolds::Effect SlotHolds::Apply(const Request& request, Hold* hold) {
   Effect effect{.event = std::move(hold->part),
                 .rows = std::move(hold->part_rows),
                 .packed = std::move(hold->packed_part)};
-  effect.reply.changed_bytes =
-      kBytesPerErasedRow *
-      context_.slots->At(request.slot).StepsToErase(*effect.event, context_.options.slices);
+  effect.reply.changed_bytes = kBytesPerErasedRow * hold->erased_rows;
   effect.key_events = std::move(hold->changes.key_events());
   holds_.Erase(request.slot);
   return effect;
 }
 
 void SlotHolds::GiveUp(SlotId slot) {
-  SlotReplica& replica = context_.slots->At(slot);
-  if (replica.HasStoredAhead(holds_.Find(slot)->packed_part) && !ORRERY_MUTATION("pieces-outlive-their-hold"))
-    replica.DropStoredAhead();
+  if (!ORRERY_MUTATION("pieces-outlive-their-hold"))
+    context_.slots->At(slot).DropStoredAhead(holds_.Find(slot)->packed_part);
   holds_.Erase(slot);
 }
 

@@ -85,6 +85,7 @@ class SlotHolds {
     std::optional<causality::Event> part = {};  ///< set once prepared
     std::vector<storage::RowUpdate> part_rows = {};
     causality::EventPtr packed_part = {};  ///< has the changes of a part that needs slices
+    size_t erased_rows = 0;                ///< by the part, one by one
     bool has_all_slots = false;            ///< the attempt waits for no other slot
     bool is_given_up = false;              ///< its release waits in line
     uint64_t pieces = 0;                   ///< of its commit record

@@ -27,7 +27,7 @@ Parts PartsOf(std::string_view record);
 /// If the value is an outline: at most how large its record is.
 std::optional<uint64_t> BytesInPieces(std::string_view value);
 
-/// Builds a large record and its outline. It copies each part only when its first piece is due.
+/// Builds a large record and its outline. It copies the parts only as their pieces are due.
 class RecordCutter {
  public:
   /// bytes: see BytesInPieces.

@@ -105,8 +105,10 @@ class SlotReplica {
   bool HasStoredAhead(const causality::EventPtr& encoded) const {
     return stored_ahead_ != nullptr && stored_ahead_->encoded() == encoded;
   }
-  /// For an event that does not come after all.
-  void DropStoredAhead();
+  /// For an event that does not come after all. The pieces of another one stay.
+  void DropStoredAhead(const causality::EventPtr& encoded) {
+    if (HasStoredAhead(encoded)) DropStoredAhead();
+  }
   /// Calls announce for each key that the slices will change. kInvalid: the event is malformed, and nothing
   /// has changed. REQUIRES: as for Apply.
   using KeyVisitor = std::function<void(std::string_view key_prefix)>;
@@ -245,6 +247,7 @@ class SlotReplica {
   void GiveUp(const UnfinishedEvent& unfinished);
   void GiveUp(const UnfinishedMerge& merge);
   void EndSlices();
+  void DropStoredAhead();
   void PruneVoided();
   Status ApplyToRows(const causality::Event& event);
   void Forget();

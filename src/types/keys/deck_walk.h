@@ -19,8 +19,8 @@ class DeckWalk {
   DeckWalk(const CollectionKey& key, std::string_view prefix, storage::Transaction* transaction)
       : key_(key), transaction_(*transaction), deck_(*transaction->DeckOf(prefix)) {}
 
-  /// See CollectionKey::ElementAfter. Returns nullopt until there were so many draws that a deck pays, and if
-  /// the deck gets too large or a read fails.
+  /// See CollectionKey::ElementAfter. Returns nullopt for the first draws, for which a deck does not pay. It
+  /// also does if the deck gets too large, or a read fails.
   std::optional<std::string> ElementAfter(uint64_t order, uint64_t steps);
 
  private:

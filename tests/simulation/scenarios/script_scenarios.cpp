@@ -126,16 +126,18 @@ TEST(GuessScenario, FetchOfRowsThatTheScriptHasWrittenIsNotGuessed) {
   s.Settle();
 }
 
+// The large reply comes from the coordinator, so the script holds the slot before it writes.
 TEST(GuessScenario, GuessesGoOnAfterManyMegabytesOfChanges) {
   Scenario s;
-  s.Do(0, 'a', "SET", {"0"});
+  s.Await(s.Send(s.home(0), {"SETRANGE", s.Key('a') + ":large", "70000", "x"}));
   s.RunFor(2'000'000);
   const uint64_t guessed = Times("reply of a step guessed");
   const char* const script =
-      "local n, value = 0, string.rep('v', 50000) "
+      "local n, value = 0, redis.call('GET', ARGV[2]):sub(1, 50000) "
       "for i = 1, 500 do n = n + redis.call('HSET', ARGV[1], i, value) end "
       "redis.call('DEL', ARGV[1]) return n";
-  EXPECT_EQ(s.Await(s.Send(s.home(1), {"EVAL", script, "0", s.Key('a') + ":hash"})), ":500\r\n");
+  EXPECT_EQ(s.Await(s.Send(s.home(1), {"EVAL", script, "0", s.Key('a') + ":hash", s.Key('a') + ":large"})),
+            ":500\r\n");
   EXPECT_GT(Times("reply of a step guessed"), guessed + 450);
   s.Settle();
 }
