@@ -100,6 +100,24 @@ TEST_P(PipelinedScriptsTest, LaterCommandsWaitForATransactionWithAHugeReply) {
   EXPECT_EQ(client_.Run({"CLIENT", "REPLY", "ON"}), "OK");
 }
 
+// All but the first share a batch.
+TEST_P(PipelinedScriptsTest, HugeRepliesOfOneBatchKeepTheirOrder) {
+  const std::vector<size_t> draws = {1, 400'000, 2, 300'000, 3};
+  ASSERT_EQ(client_.Run({"SADD", Key("set"), "a"}), "1");
+  std::vector<std::vector<std::string>> commands;
+  for (const size_t count : draws)
+    commands.insert(commands.end(),
+                    {{"MULTI"}, {"SRANDMEMBER", Key("set"), "-" + std::to_string(count)}, {"EXEC"}});
+  commands.push_back({"CLIENT", "REPLY", "OFF"});
+  SendAll(commands);
+  for (const size_t count : draws) {
+    EXPECT_EQ(client_.Receive(), "OK");
+    EXPECT_EQ(client_.Receive(), "QUEUED");
+    ASSERT_EQ(std::ranges::count(client_.Receive(), 'a'), static_cast<ptrdiff_t>(count));
+  }
+  EXPECT_EQ(client_.Run({"CLIENT", "REPLY", "ON"}), "OK");
+}
+
 TEST_P(PipelinedScriptsTest, DoNotStartDuringAPauseOfWrites) {
   // The first script runs until it is killed, so the others are queued when the pause begins.
   ASSERT_TRUE(client_.Send({"EVAL", "while true do end", "0"}));
