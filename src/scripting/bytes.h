@@ -52,10 +52,8 @@ class Output {
     counted_ = size() + more;
     Interpreter::Of(lua_).CheckBuffer(lua_, all_bytes_);
     if (size() + more <= Interpreter::kPieceBytes) return;
-    ReserveInPieces(&bytes_, std::max(2 * bytes_.capacity(), size() + more), [this](size_t bytes) {
-      Interpreter& interpreter = Interpreter::Of(lua_);
-      if (!interpreter.MayGoOnAfter(bytes)) interpreter.RaiseIfEnded(lua_);
-    });
+    ReserveInPieces(&bytes_, std::max(2 * bytes_.capacity(), size() + more),
+                    [this](size_t bytes) { scripting::ChargeValue(lua_, bytes); });
   }
   void AppendLong(std::string_view text) {
     Interpreter& interpreter = Interpreter::Of(lua_);

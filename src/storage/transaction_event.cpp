@@ -11,13 +11,6 @@
 
 namespace orrery::storage {
 
-causality::Event Transaction::TakeEvent(std::vector<RowUpdate>* rows) {
-  causality::Event event;
-  std::vector<RowUpdate> unwanted;
-  TakeEvent(&event, rows != nullptr ? rows : &unwanted);
-  return event;
-}
-
 void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* rows, ChangeSink* sink) {
   event->slot = context_.slot;
   event->dot = context_.dot;

@@ -62,7 +62,8 @@ class Slot {
  private:
   void Apply(storage::Transaction* transaction) {
     std::vector<storage::RowUpdate> rows;
-    const causality::Event event = transaction->TakeEvent(&rows);
+    causality::Event event;
+    transaction->TakeEvent(&event, &rows);
     const causality::EventPtr encoded = causality::MakeEventPtr(event);
     const Status applied =
         event.scopes.empty() ? replica_->ApplyOwn(event, rows, encoded) : replica_->Apply(event, encoded);

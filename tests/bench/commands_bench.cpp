@@ -8,6 +8,7 @@
 #include "orrery/commands/executor.h"
 #include "orrery/storage/row_key.h"
 #include "storage/memory_database.h"
+#include "storage/take_event.h"
 
 namespace orrery::commands {
 namespace {
@@ -41,7 +42,8 @@ class Slot {
       storage::Transaction transaction(*store_, {0, &clock_, {kActor, 2}, 2, 1'700'000'000'000, 0});
       reply.clear();
       executor.Execute(requests[i++ % kKeys], &transaction, &reply);
-      if (transaction.changed()) benchmark::DoNotOptimize(causality::MakeEventPtr(transaction.TakeEvent()));
+      if (transaction.changed())
+        benchmark::DoNotOptimize(causality::MakeEventPtr(storage::TakeEvent(&transaction)));
       benchmark::DoNotOptimize(reply);
     }
     state.SetItemsProcessed(static_cast<int64_t>(state.iterations()));

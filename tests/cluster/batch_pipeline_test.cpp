@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <set>
 
 #include "cluster/processes.h"
@@ -100,7 +101,7 @@ TEST_P(PipelinedScriptsTest, LaterCommandsWaitForATransactionWithAHugeReply) {
   EXPECT_EQ(client_.Run({"CLIENT", "REPLY", "ON"}), "OK");
 }
 
-// All but the first share a batch.
+// All but the first can share a batch, if they arrive while that one runs.
 TEST_P(PipelinedScriptsTest, HugeRepliesOfOneBatchKeepTheirOrder) {
   const std::vector<size_t> draws = {1, 400'000, 2, 300'000, 3};
   ASSERT_EQ(client_.Run({"SADD", Key("set"), "a"}), "1");

@@ -1,5 +1,6 @@
 #include "replication/test_net.h"
 #include "replication/test_constants.h"
+#include "storage/take_event.h"
 
 #include <gtest/gtest.h>
 
@@ -73,7 +74,7 @@ EventPtr TestNode::Run(SlotId slot_id, const TestReplica::Work& work) {
                                              context.clock->WallMs(),
                                              0});
   work(&transaction);
-  const causality::Event event = transaction.TakeEvent();
+  const causality::Event event = storage::TakeEvent(&transaction);
   EventPtr encoded = causality::MakeEventPtr(event);
   EXPECT_TRUE(slots_.Apply(event, encoded).ok());
   return encoded;

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "replication/replica/merge_walk.h"
+#include "storage/take_event.h"
 
 namespace orrery::replication {
 
@@ -17,7 +18,7 @@ EventPtr TestReplica::Run(const Work& work) {
   work(&transaction);
   EXPECT_TRUE(transaction.status().ok());
   if (!transaction.changed()) return nullptr;
-  const Event event = transaction.TakeEvent();
+  const Event event = storage::TakeEvent(&transaction);
   EventPtr encoded = causality::MakeEventPtr(event);
   EXPECT_TRUE(slots_.Apply(event, encoded).ok());
   return encoded;

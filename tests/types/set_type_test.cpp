@@ -171,8 +171,7 @@ TEST_F(SetTypeTest, DeckGivesTheSameElementsAsTheRows) {
         drawn[side].push_back(key.Sample(1, &chance).front());
         if (round % 5 != 0) key.Erase(drawn[side].back());
       }
-      EXPECT_EQ(transaction.DeckOf(storage::KeyPrefix(0, "key") + static_cast<char>(storage::RowTag::kSet))
-                    ->pages.empty(),
+      EXPECT_EQ(transaction.DeckOf(storage::TagPrefix(0, "key", storage::RowTag::kSet))->pages.empty(),
                 side == 1);
     });
   }

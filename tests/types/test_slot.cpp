@@ -6,6 +6,7 @@
 
 #include "orrery/base/check.h"
 #include "orrery/storage/row_key.h"
+#include "storage/take_event.h"
 
 namespace orrery::types {
 
@@ -88,7 +89,7 @@ std::optional<Event> TestSlot::Run(const Command& command) {
   command(transaction);
   if (!Accept(transaction.status())) return std::nullopt;
   std::optional<Event> event;
-  if (transaction.changed()) event = transaction.TakeEvent();
+  if (transaction.changed()) event = storage::TakeEvent(&transaction);
   key_events_ = std::move(transaction.key_events());
   if (event) Apply(*event);
   return event;

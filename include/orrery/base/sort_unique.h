@@ -1,13 +1,14 @@
 #pragma once
 
 #include <algorithm>
+#include <functional>
 
 namespace orrery {
 
 /// Sorts the values of a vector, and removes repetitions.
-template <typename Vector>
-void SortUnique(Vector* values) {
-  std::ranges::sort(*values);
+template <typename Vector, typename Less = std::ranges::less>
+void SortUnique(Vector* values, Less less = {}) {
+  std::sort(values->begin(), values->end(), less);
   values->erase(std::unique(values->begin(), values->end()), values->end());
 }
 

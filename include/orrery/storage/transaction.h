@@ -347,7 +347,6 @@ class Transaction {
   /// again. Reuses the memory of both. May set status(). A sink gets all whole batches of changes, and only
   /// the rest stays in *event and *rows. REQUIRES: changed().
   void TakeEvent(causality::Event* event, std::vector<RowUpdate>* rows, ChangeSink* sink = nullptr);
-  causality::Event TakeEvent(std::vector<RowUpdate>* rows = nullptr);
 
  private:
   static inline const causality::Row kNoRow;

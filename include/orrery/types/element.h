@@ -24,6 +24,7 @@ std::string_view ElementOf(storage::RowTag tag, std::string_view bytes);
 bool HasElementOrder(storage::RowTag tag);
 
 inline constexpr int kElementOrderBits = 48;
+inline constexpr uint64_t kElementOrders = uint64_t{1} << kElementOrderBits;
 inline constexpr size_t kElementOrderBytes = kElementOrderBits / 8;
 /// The hash that such elements are sorted by.
 uint64_t ElementOrder(std::string_view element);

@@ -29,7 +29,8 @@ void WriteWithinLimit(void (*write)(Args, ReplyWriter*), Args names, ReplyWriter
   ReplyWriter limited(&text, reply->protocol());
   limited.LimitTo(kBytesMax);
   write(names, &limited);
-  reply->Raw(limited.has_overflowed() ? replication::ReplyTooLarge(kBytesMax).reply : text);
+  if (limited.has_overflowed()) text = replication::ReplyTooLarge(kBytesMax).reply;
+  reply->Raw(text);
 }
 
 /// COMMAND INFO [name ...]

@@ -28,7 +28,7 @@ void EventPacker::Take(std::span<const causality::RowChange> changes,
   }
 }
 
-causality::EventPtr EventPacker::Pack(causality::Event* rest, std::vector<storage::RowUpdate>* rows) {
+Result<causality::EventPtr> EventPacker::Pack(causality::Event* rest, std::vector<storage::RowUpdate>* rows) {
   causality::Event& event = *rest;
   causality::EventPtr packed;
   Check(event.changes, *rows);
@@ -42,7 +42,8 @@ causality::EventPtr EventPacker::Pack(causality::Event* rest, std::vector<storag
   for (; !event.changes.empty(); event.changes.pop_back())
     breaks_.AfterRow(ContentBytesOf(event.changes.back()));
   for (; !event.scopes.empty(); breaks_.AfterRow()) event.scopes.pop_back();
-  return status_.ok() ? packed : nullptr;
+  if (!status_.ok()) return status_;
+  return packed;
 }
 
 }  // namespace orrery::replication

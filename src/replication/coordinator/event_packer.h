@@ -28,10 +28,8 @@ class EventPacker final : public storage::ChangeSink {
     return content_bytes_ > 0 || NeedsSlices(options_.slices, rest);
   }
 
-  /// Encodes the event, and frees its scopes, changes and rows. Returns null if status() says that it is too
-  /// large.
-  causality::EventPtr Pack(causality::Event* rest, std::vector<storage::RowUpdate>* rows);
-  const Status& status() const { return status_; }
+  /// Encodes the event, and frees its scopes, changes and rows. Fails if it is too large.
+  Result<causality::EventPtr> Pack(causality::Event* rest, std::vector<storage::RowUpdate>* rows);
 
  private:
   void Check(std::span<const causality::RowChange> changes, std::span<const storage::RowUpdate> rows);

@@ -225,9 +225,10 @@ void RequestRunner::RefuseWithoutRoom(Execution* execution, const EventPacker& p
 
 void RequestRunner::PackIfLarge(Execution* execution, EventPacker* packer) {
   if (!execution->has_event || !packer->IsLarge(execution->event)) return;
-  execution->packed = packer->Pack(&execution->event, &execution->rows);
-  execution->status = packer->status();
-  if (!execution->status.ok()) return;
+  Result<causality::EventPtr> packed = packer->Pack(&execution->event, &execution->rows);
+  execution->status = packed.status();
+  if (!packed.ok()) return;
+  execution->packed = *std::move(packed);
   execution->step_bytes += execution->packed->bytes.size();
   StoreAhead(execution->packed);
 }
@@ -278,8 +279,7 @@ void RequestRunner::ExecuteStep(Execution* execution, storage::Transaction&& fre
   const Request& request = execution->pending->request;
   SlotHolds::Effect effect = holds_.Run(request, std::move(fresh), packer);
   // The step that applies a part cannot pause.
-  if (effect.packed != nullptr && !effect.event && !ORRERY_MUTATION("parts-stored-in-one-step"))
-    StoreAhead(effect.packed);
+  if (effect.prepared != nullptr && !ORRERY_MUTATION("parts-stored-in-one-step")) StoreAhead(effect.prepared);
   execution->brings_late_part = effect.brings_late_part;
   // These replies let recovery deliver a record's parts, or remove the record. If we had the only copy and
   // then lost it, half a transaction would remain.

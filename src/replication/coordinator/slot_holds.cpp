@@ -196,8 +196,12 @@ void SlotHolds::Prepare(Hold* hold, EventPacker* packer, Effect* effect) const {
         context_.slots->At(hold->part->slot).StepsToErase(*hold->part, context_.options.slices);
     if (hold->changes.status().ok() && packer->IsLarge(*hold->part)) {
       ORRERY_MARK("part packed before its commit");
-      effect->packed = hold->packed_part = packer->Pack(&*hold->part, &hold->part_rows);
-      if (!packer->status().ok()) hold->changes.Fail(packer->status());
+      const Result<causality::EventPtr> packed = packer->Pack(&*hold->part, &hold->part_rows);
+      if (packed.ok()) {
+        effect->prepared = hold->packed_part = *packed;
+      } else {
+        hold->changes.Fail(packed.status());
+      }
     }
   }
   effect->status = hold->changes.status();

@@ -26,9 +26,8 @@ class SlotHolds {
     /// The slot's next event, with its rows as from Transaction::TakeEvent.
     std::optional<causality::Event> event = {};
     std::vector<storage::RowUpdate> rows = {};
-    /// A part that needs slices. With `event`, it takes the place of that event's changes. Without, it has
-    /// just been prepared.
-    causality::EventPtr packed = {};
+    causality::EventPtr packed = {};    ///< takes the place of these changes, if they need slices
+    causality::EventPtr prepared = {};  ///< a part that needs slices, and will be applied later
     /// The step's part must be applied like an event of another coordinator.
     bool brings_late_part = false;
     std::vector<storage::KeyEvent> key_events = {};

@@ -167,16 +167,15 @@ std::optional<DumpValue> ReadDump(std::string_view dump, DumpBudget* budget) {
   const size_t position_bytes = value.type == KeyType::kList ? kListPositionBytesMin : 0;
   const auto count = [&](size_t bytes) { budget->Count(position_bytes + bytes, &in); };
   const bool is_hash = value.type == KeyType::kHash;
-  const AfterElement& after_element = budget->after_element();
   for (uint64_t left = decoder->ReadHead(&in); left > 0 && in.ok(); --left) {
     const size_t elements = value.elements.size(), members = value.scored.size();
     decoder->ReadRecord(&in, &value);
-    if (value.elements.size() + value.scored.size() == elements + members) after_element();  // an empty node
     for (size_t i = elements; i < value.elements.size(); i += is_hash ? 2 : 1)
       count(value.elements[i].size() + (is_hash ? value.elements[i + 1].size() : 0));
     for (const ScoredMember& scored : std::span(value.scored).subspan(members)) count(scored.member.size());
   }
   if (!in.done()) return std::nullopt;
+  const AfterElement& after_element = budget->after_element();
   if (MakesSense(value, after_element)) return value;
   // Redis never writes a repeat in a plain hash. The importer passes hashes on in that form, to get them
   // checked.

@@ -5,6 +5,7 @@
 #include "orrery/base/codec.h"
 #include "orrery/base/numbers.h"
 #include "orrery/base/pausing_less.h"
+#include "orrery/base/sort_unique.h"
 
 namespace orrery::types {
 namespace {
@@ -228,8 +229,7 @@ std::optional<Entries> ReadIntset(std::string_view bytes, DumpBudget* budget) {
   for (; values.size() < count; after_element()) values.push_back(GetInteger(&in, width));
   // Redis does not check the order.
   size_t calls = 0;
-  std::sort(values.begin(), values.end(), PausingLess(std::cref(after_element), &calls, std::less()));
-  values.erase(std::unique(values.begin(), values.end()), values.end());
+  SortUnique(&values, PausingLess(std::cref(after_element), &calls, std::less()));
   Entries entries;
   entries.reserve(values.size());
   for (size_t i = 0; i < values.size(); ++i, after_element()) AddInteger(values[i], &entries);

@@ -233,6 +233,7 @@ void RdbValueDecoder::ReadPacked(Decoder* in, DumpValue* value) {
   std::optional<Entries> entries = layout_->unpack(GetRdbString(in), budget_);
   if (kind != kPackedNode || !entries) return in->Fail();
   const AfterElement& after_element = budget_->after_element();
+  after_element();  // the record may have no entries
   if (type() == KeyType::kZset) return AddScoredEntries(std::move(*entries), after_element, in, value);
   if (form == RdbForm::kExpiringListpack || form == RdbForm::kEarlyExpiringListpack)
     return AddExpiringEntries(std::move(*entries), after_element, in, value);

@@ -89,14 +89,14 @@ std::string CollectionKey::ElementAfter(uint64_t order, uint64_t steps) const {
 // about a tenth, and five of six tries succeed.
 std::string CollectionKey::SampleOne(Chance* chance) const {
   constexpr uint64_t kWindow = 16, kMeanGapsMax = 14;
-  constexpr uint64_t kOrders = uint64_t{1} << kElementOrderBits;
   // Elements may fill only a small part of the order, for example after a scan has removed the others.
   constexpr int kTriesMax = 32;
   if (Count() <= kSampleAllMax) return ElementAfter(0, chance->Below(Count()));
   for (int tries = 1;; ++tries) {
-    const uint64_t point = chance->Below(kOrders);
+    const uint64_t point = chance->Below(kElementOrders);
     std::string element = ElementAfter(point, chance->Below(kWindow));
-    const bool is_near = (ElementOrder(element) - point) % kOrders < kOrders / Count() * kMeanGapsMax;
+    const bool is_near =
+        (ElementOrder(element) - point) % kElementOrders < kElementOrders / Count() * kMeanGapsMax;
     if (is_near || tries == kTriesMax || !transaction().status().ok()) return element;
   }
 }
@@ -121,8 +121,11 @@ std::vector<std::string> CollectionKey::Sample(uint64_t n, Chance* chance, const
     return sample;
   }
   // The elements may be large, so the walk keeps only those that were drawn. Their repeats follow.
+  transaction().MayTakeBreakAfter(Count() * sizeof(uint32_t));
+  if (!transaction().status().ok()) return sample;
   std::vector<uint32_t> draws(Count());
-  for (uint64_t i = 0; i < n; ++i, transaction().MayTakeBreak()) ++draws[chance->Below(draws.size())];
+  for (uint64_t i = 0; i < n && transaction().status().ok(); ++i, transaction().MayTakeBreak())
+    ++draws[chance->Below(draws.size())];
   auto next = draws.begin();
   VisitShown({}, [&](std::string_view element, const auto&) {
     return (*next == 0 || take(element)) && ++next != draws.end();

@@ -10,7 +10,6 @@
 namespace orrery::types {
 namespace {
 
-constexpr uint64_t kOrders = uint64_t{1} << kElementOrderBits;
 constexpr uint64_t kElementsPerPage = 32;
 constexpr size_t kPagesMax = size_t{1} << 16;
 
@@ -47,7 +46,7 @@ std::optional<std::string> DeckWalk::Find(uint64_t order, uint64_t steps) {
 }
 
 size_t DeckWalk::PageOf(uint64_t order) const {
-  return order / (kOrders / deck_.pages.size());
+  return order / (kElementOrders / deck_.pages.size());
 }
 
 bool DeckWalk::Update(std::string changed) {
@@ -70,11 +69,12 @@ bool DeckWalk::Load(size_t page) {
   ORRERY_MARK("page of a deck read");
   Page& elements = deck_.pages[page].emplace();
   bool fits = true;
-  key_.VisitShown(ElementOrderBytes(page * (kOrders / deck_.pages.size())),
+  key_.VisitShown(ElementOrderBytes(page * (kElementOrders / deck_.pages.size())),
                   [&](std::string_view element, const auto&) {
-                    if (PageOf(ElementOrder(element)) != page) return false;
-                    fits = Admits(kElementOrderBytes + element.size(), elements);
-                    if (fits) elements.push_back(ElementBytes(key_.tag(), element));
+                    std::string bytes = ElementBytes(key_.tag(), element);
+                    if (PageOf(OrderOfElementBytes(bytes)) != page) return false;
+                    fits = Admits(bytes.size(), elements);
+                    if (fits) elements.push_back(std::move(bytes));
                     return fits;
                   });
   return fits;

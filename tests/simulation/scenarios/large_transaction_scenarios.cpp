@@ -133,10 +133,7 @@ class LargePartScenario : public LongWorkScenario {
     return call;
   }
   const replication::ShardContext& Holder() { return cluster().node(holder_).ShardOf(other_).context(); }
-  bool HasPieces() {
-    const std::string prefix = storage::SlotPrefix(other_) + replication::StoredEvent::kMark;
-    return Holder().store->Scan(storage::Table::kSlots, prefix)->Valid();
-  }
+  bool HasPieces() { return HasEventPieces(holder_, other_); }
 
   const SlotId other_ = cluster().slots()[cluster().slots()[0] == slot() ? 1 : 0];
   const size_t holder_ = cluster().IndexOf(cluster().Homes(other_)[0]);

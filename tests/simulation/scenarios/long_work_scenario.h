@@ -4,6 +4,7 @@
 #include <functional>
 #include <string>
 
+#include "replication/replica/stored_event.h"
 #include "simulation/scenarios/scenario.h"
 
 namespace orrery::simulation {
@@ -41,10 +42,12 @@ class LongWorkScenario : public testing::Test, protected Scenario {
     cluster().CrashNode(node, SIZE_MAX, 1000);
     cluster().StartNode(node);
   }
-  bool HasMergeSlices(size_t node) {
-    const std::string prefix = storage::SlotPrefix(slot()) + 'm';
-    return ShardOf(node).context().store->Scan(storage::Table::kSlots, prefix)->Valid();
+  bool HasMarked(size_t node, SlotId id, char mark) {
+    const storage::RowStore& store = *cluster().node(node).ShardOf(id).context().store;
+    return store.Scan(storage::Table::kSlots, storage::SlotPrefix(id) + mark)->Valid();
   }
+  bool HasMergeSlices(size_t node) { return HasMarked(node, slot(), 'm'); }
+  bool HasEventPieces(size_t node, SlotId id) { return HasMarked(node, id, replication::StoredEvent::kMark); }
   void WatchRowsPerTurn(size_t node) {
     auto watch = [this, node, before = ReplicaOf(node).row_count()]() mutable {
       const uint64_t rows = ReplicaOf(node).row_count();

@@ -428,10 +428,7 @@ TEST_F(SlowStoreScenario, LongWorkWaitsForEachShortBacklogOfTheStore) {
 }
 
 TEST_F(LongWorkScenario, CrashWhileAnEventIsStoredAheadLeavesNothing) {
-  const auto has_pieces = [this] {
-    const std::string prefix = storage::SlotPrefix(slot()) + replication::StoredEvent::kMark;
-    return ShardOf(home(2)).context().store->Scan(storage::Table::kSlots, prefix)->Valid();
-  };
+  const auto has_pieces = [this] { return HasEventPieces(home(2), slot()); };
   Send(home(0), WithMembers("SADD", set_, 1000));
   RunUntil(has_pieces);
   ASSERT_TRUE(ReplicaOf(home(2)).clock().empty());
