@@ -74,8 +74,9 @@ if(ORRERY_SANITIZE)
 endif()
 if(ORRERY_SANITIZE STREQUAL "thread")
   # The program gets a private copy of the standard library, so that the sanitizer can check all our uses of it and
-  # ignore RocksDB's (tests/uninstrumented_libraries.supp). mold would still export the copy.
-  file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/no_exports.map CONTENT "{ local: _Z*; };\n")
+  # ignore RocksDB's (tests/uninstrumented_libraries.supp). mold would still export the copy. Only the sanitizer's
+  # new and delete are for all.
+  file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/no_exports.map CONTENT "{ global: _Zn[wa]*; _Zd[la]*; local: _Z*; };\n")
   add_link_options(-static-libstdc++ -fuse-ld=gold -Wl,--version-script=${CMAKE_BINARY_DIR}/no_exports.map)
 endif()
 
