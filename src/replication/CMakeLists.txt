@@ -29,7 +29,7 @@ orrery_module(replication
     coordinator/slot_prefetcher.cpp
     coordinator/slot_quorum.cpp coordinator/turn_probes.cpp coordinator/coordinator_holds.cpp
     coordinator/coordinator_scripts.cpp coordinator/heavy_commands.cpp coordinator/heavy_reads.cpp
-    coordinator/key_event_queue.cpp
+    coordinator/home_reads.cpp coordinator/key_event_queue.cpp
     coordinator/change_feed.cpp coordinator/request_rows.cpp coordinator/slot_holds.cpp
     coordinator/receipts.cpp coordinator/reply_search.cpp
     coordinator/recent_expiries.cpp coordinator/coordinator_in_place.cpp coordinator/guesser.cpp

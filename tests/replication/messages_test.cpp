@@ -243,7 +243,7 @@ TEST(MessagesTest, KnowsTheSlotOfEachMessage) {
       ++with_slot;
     }
   }
-  EXPECT_EQ(with_slot, SampleMessages().size() - 18);  // without those for several slots or none
+  EXPECT_EQ(with_slot, SampleMessages().size() - 20);  // without those for several slots or none
 }
 
 struct RecordingLink final : runtime::Transport {

@@ -122,6 +122,8 @@ std::vector<Message> SampleMessages() {
           ProbeReplyMessage{kSampleSlot, 17, false, SampleClock()},
           TurnProbeMessage{300, 1, 2},
           TurnProbeReplyMessage{300, 1, 0xfedcba9876543211},
+          ReadAskMessage{300, 1, 2, {7, 16383}},
+          ReadGrantMessage{300, 1, 1'700'000'000'000, 1'699'999'999'000, {0xfedcba9876543211, 0}},
           CountedReplyMessage{{kSampleSlot, 17, true, {}}, 0xfedcba9876543211},
           CountedReplyMessage{{kSampleSlot, 17, false, SampleClock()}, 0xfedcba9876543211},
           ClockMessage{kSampleSlot, true, SampleClock()},

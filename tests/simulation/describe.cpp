@@ -80,6 +80,16 @@ struct Describer {
   std::string operator()(const TurnProbeReplyMessage& m) {
     return "turn probed #" + std::to_string(m.id) + " count " + std::to_string(m.count);
   }
+  std::string operator()(const ReadAskMessage& m) {
+    std::string text = "read ask #" + std::to_string(m.id);
+    for (const SlotId slot : m.slots) text += Slot(slot);
+    return text;
+  }
+  std::string operator()(const ReadGrantMessage& m) {
+    std::string text = "read grant #" + std::to_string(m.id);
+    for (const uint64_t fingerprint : m.fingerprints) text += " " + std::to_string(fingerprint);
+    return text;
+  }
   std::string operator()(const CountedReplyMessage& m) {
     return (*this)(static_cast<const ProbeReplyMessage&>(m)) + " count " + std::to_string(m.count);
   }

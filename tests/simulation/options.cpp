@@ -169,6 +169,7 @@ Options DrawOptions(uint64_t seed) {
   if (random.Below(4) == 0) shard.max_clock_ahead_ms = 3'000;
   shard.deep_trim_min = options.seed % 4 == 0 ? storage::kUsualDeepTrimMin : 1;
   if (seed % 11 < 4) shard.read_share_rows = 4 * (seed % 11);
+  if (seed % 23 < 7) shard.home_read_rows_max = 3 * (seed % 23 / 2);
   if (seed % 7 < 5) shard.unshelved_rows = static_cast<uint16_t>(seed % 7);
   // Small backlogs make merges common. Large ones leave the work to the stream of events.
   shard.backlog_bytes_max = random.Below(2) == 0 ? 200 + random.Below(2'000) : 64 << 20;

@@ -60,15 +60,30 @@ void SimExecutor::Execute(const Request& request, Transaction* transaction, std:
     real_.Execute(request, transaction, reply);
   }
   if (!transaction->status().ok() || request.traits.blocks || request.is_guess) return;  // dry runs
+  Report(request, *transaction, changes() != changes_before);
+}
+
+bool SimExecutor::TryRead(const Request& request, Transaction* transaction, std::string* reply) {
+  if (IsElementCommand(request.args[0])) {
+    *reply = RunElementCommand(request, transaction);
+    if (!transaction->status().ok()) return false;
+  } else if (!real_.TryRead(request, transaction, reply)) {
+    return false;
+  }
+  Report(request, *transaction, /*has_changed_rows=*/false);
+  return true;
+}
+
+void SimExecutor::Report(const Request& request, const Transaction& transaction, bool has_changed_rows) {
   Execution execution;
   execution.op = TagOf(request) & ~kAttemptTag;
   execution.slot = request.slot;
-  execution.before = *transaction->context().clock;
-  if (transaction->changed()) execution.made = transaction->context().dot;
+  execution.before = *transaction.context().clock;
+  if (transaction.changed()) execution.made = transaction.context().dot;
   if ((TagOf(request) & kAttemptTag) != 0)
     execution.holder = request.step ? request.step->attempt : replication::AttemptId();
-  execution.hlc = transaction->context().hlc;
-  execution.has_changed_rows = changes() != changes_before;
+  execution.hlc = transaction.context().hlc;
+  execution.has_changed_rows = has_changed_rows;
   observer_(execution);
 }
 

@@ -24,7 +24,7 @@ struct Execution {
   std::optional<replication::AttemptId> holder;
   causality::HybridTime hlc = 0;  ///< of the event
   bool has_changed_rows = false;  ///< itself, and not an earlier command of its hold
-  size_t node = 0;                ///< the coordinator
+  size_t node = 0;                ///< that has run it
 };
 
 /// Stands before a loop's real executor, and tells an observer about every execution. It also runs four
@@ -41,9 +41,15 @@ class SimExecutor final : public replication::CommandExecutor {
 
   void Execute(const replication::Request& request, storage::Transaction* transaction,
                std::string* reply) override;
+  bool TryRead(const replication::Request& request, storage::Transaction* transaction,
+               std::string* reply) override;
+  bool NotesUses() const override { return real_.NotesUses(); }
   void GuessMisses(const replication::Request& request, bool slot_has_collections,
                    const storage::RowStore& store, std::vector<storage::DiskRead>* reads) const override {
     real_.GuessMisses(request, slot_has_collections, store, reads);
+  }
+  bool MayComputeLong(const replication::Request& request) const override {
+    return real_.MayComputeLong(request);
   }
   bool IsFast(const replication::Request& request) const override { return real_.IsFast(request); }
   replication::Awaited AwaitedBy(const replication::Request& request, size_t arg) const override {
@@ -51,6 +57,9 @@ class SimExecutor final : public replication::CommandExecutor {
   }
 
  private:
+  void Report(const replication::Request& request, const storage::Transaction& transaction,
+              bool has_changed_rows);
+
   replication::CommandExecutor& real_;
   Observer observer_;
 };

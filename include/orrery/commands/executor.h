@@ -21,11 +21,15 @@ class Executor final : public replication::CommandExecutor {
 
   void Execute(const replication::Request& request, storage::Transaction* transaction,
                std::string* reply) override;
+  bool TryRead(const replication::Request& request, storage::Transaction* transaction,
+               std::string* reply) override;
+  bool NotesUses() const override { return usage_ != nullptr; }
   storage::RowHints GuessRows(const replication::Request& request,
                               const storage::RowStore& store) const override;
   void GuessMisses(const replication::Request& request, bool slot_has_collections,
                    const storage::RowStore& store, std::vector<storage::DiskRead>* reads) const override;
   bool ReadsWholeKeys(const replication::Request& request) const override;
+  bool MayComputeLong(const replication::Request& request) const override;
   bool IsFast(const replication::Request& request) const override;
   replication::Awaited AwaitedBy(const replication::Request& request, size_t arg) const override;
 

@@ -206,6 +206,14 @@ class CommandExecutor {
   virtual ~CommandExecutor() = default;
   /// Writes the reply as RESP.
   virtual void Execute(const Request& request, storage::Transaction* transaction, std::string* reply) = 0;
+  /// Like Execute, for a read that can run elsewhere instead. Returns false if the transaction has failed or
+  /// changed, or if the reply exceeds its share. The read then counts in no statistics.
+  virtual bool TryRead(const Request& /*request*/, storage::Transaction* /*transaction*/,
+                       std::string* /*reply*/) {
+    return false;
+  }
+  /// Whether it notes each use of a key, for eviction.
+  virtual bool NotesUses() const { return false; }
   /// The rows that the request will probably read first, for prefetching.
   virtual storage::RowHints GuessRows(const Request& /*request*/, const storage::RowStore& /*store*/) const {
     return {};
@@ -216,6 +224,8 @@ class CommandExecutor {
                            std::vector<storage::DiskRead>* /*reads*/) const {}
   /// Whether the request, however short, is likely to read the largest collection of its slot.
   virtual bool ReadsWholeKeys(const Request& /*request*/) const { return false; }
+  /// Whether the request may take long even on a few small rows.
+  virtual bool MayComputeLong(const Request& /*request*/) const { return false; }
   /// Whether the request usually takes little time on a large key.
   virtual bool IsFast(const Request& /*request*/) const { return true; }
   /// What this argument of a request that blocks waits for.

@@ -119,8 +119,8 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   bool has_work() const {
     return router_.has_ended() || transactions_.has_work() || bus_.has_output() ||
            (!failed_ &&
-            (coordinator_.has_work() || catch_up_.has_work() || evictor_.has_work() || syncer_.has_work() ||
-             ownership_sync_.has_work() || survey_.has_work() || feed_.has_work()));
+            (coordinator_.has_work() || router_.has_work() || catch_up_.has_work() || evictor_.has_work() ||
+             syncer_.has_work() || ownership_sync_.has_work() || survey_.has_work() || feed_.has_work()));
   }
 
   /// For tests: whether expired rows are purged.

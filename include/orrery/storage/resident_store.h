@@ -151,6 +151,7 @@ class ResidentStore final : public RowStore {
   std::unique_ptr<Cursor> ScanPart(Table table, std::string_view prefix, std::string_view from,
                                    size_t skips_max) const override;
   bool MayLack(SlotId slot) const override;
+  bool MayHaveLargeRows(SlotId slot) const override;
   bool Lacks(Table table, std::string_view key) const override;
   bool LacksRun(Table table, std::string_view prefix, std::string_view from, size_t steps) const override;
   /// Keeps the results in memory, unless their slot has been written to the disk meanwhile. REQUIRES: the

@@ -153,6 +153,8 @@ class RowStore {
   /// Reading ahead, so that the loop need not wait for the disk. It never changes what other reads return.
   /// MayLack is cheap. If it is false, so are Lacks and LacksRun for the slot's rows and index.
   virtual bool MayLack(SlotId /*slot*/) const { return false; }
+  /// If this and MayLack are false, each row of the slot is small enough to be copied at once.
+  virtual bool MayHaveLargeRows(SlotId /*slot*/) const { return false; }
   /// Whether View would ask the disk, and ReadSoon can spare it that.
   virtual bool Lacks(Table /*table*/, std::string_view /*key*/) const { return false; }
   /// The same for the first steps of a Scan. REQUIRES: from >= prefix.

@@ -154,6 +154,16 @@ void Executor::Execute(const replication::Request& request, storage::Transaction
   *reply = reply->substr(0, start) + error(ReplyLimitOf(request)).reply;
 }
 
+bool Executor::TryRead(const replication::Request& request, storage::Transaction* transaction,
+                       std::string* reply) {
+  const KeyspaceCounts before = counts_;
+  resp::ReplyWriter writer(reply, static_cast<resp::Protocol>(request.resp));
+  Run(request, transaction, writer);
+  if (transaction->status().ok() && !transaction->changed() && !writer.has_overflowed()) return true;
+  counts_ = before;
+  return false;
+}
+
 void Executor::Run(const replication::Request& request, storage::Transaction* transaction,
                    resp::ReplyWriter& writer) {
   const Runnable command = Find(request);
@@ -199,6 +209,10 @@ replication::Awaited Executor::AwaitedBy(const replication::Request& request, si
   const std::string_view awaited = request.args[arg];
   return IsInternalRequest(InternalRequest::kStreamReady, request) ? AwaitedInCondition(awaited)
                                                                    : replication::Awaited{awaited};
+}
+
+bool Executor::MayComputeLong(const replication::Request& request) const {
+  return EqualsIgnoringCase(request.args[0], "lcs");
 }
 
 bool Executor::ReadsWholeKeys(const replication::Request& request) const {

@@ -33,7 +33,8 @@ struct ShardOptions {
   /// The bundles of a script grow by one step for this many calls. A short script thus takes its slots at
   /// once.
   size_t calls_per_bundled_step = 32;
-  size_t guess_rows_max = 8192;  ///< a command that reads more gets no guess
+  size_t guess_rows_max = 8192;     ///< a command that reads more gets no guess
+  size_t home_read_rows_max = 256;  ///< a read of more is forwarded; 0: all are
   /// The two limits of LoadControl. A transaction is *wide* if it has at least wide_slots_min slots.
   size_t wide_slots_min = 32;
   size_t contenders_at_once = 8;

@@ -15,6 +15,7 @@ struct ShardStats {
   uint64_t probes_sent = 0;
   uint64_t probes_joined = 0;  ///< reads that shared one question to another home with the whole turn
   uint64_t probes_spared = 0;  ///< reads whose entry node had already answered for them
+  uint64_t home_reads = 0;     ///< reads that ran on our copy instead of being forwarded
   uint64_t reads_repaired = 0;
   uint64_t hints_stored = 0;
   uint64_t hints_delivered = 0;

@@ -238,6 +238,17 @@ bool Coordinator::CanRun(CoordinatedSlot* slot, const PendingRequest& pending) {
          reads_.Check(slot, pending) && !context_.feed->IsBackedUp();
 }
 
+// Queued commands do not matter, because none of them has had an effect yet.
+bool Coordinator::LetsHomeRead(NodeId home, SlotId id) const {
+  const CoordinatedSlot* const slot = slots_[id].get();
+  if (slot == nullptr || !slot->read.ready || !slot->participants.we_are_home ||
+      !slot->participants.IsHomeInService(home) || CoordinatorInReach(context_, id) != context_.self.node)
+    return false;
+  return context_.MayCoordinate(id) && slot->handed_over == 0 && runner_.CanRun(*slot) &&
+         !context_.slots->IsTouched(id) &&
+         (!holds().IsHeld(id) || ORRERY_MUTATION("home-reads-ignore-holds"));
+}
+
 // request: the first in its slot's queue.
 bool Coordinator::TryPutOff(const Request& request) {
   if (heavy_.MustWait(request)) {

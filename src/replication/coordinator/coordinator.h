@@ -128,6 +128,11 @@ class Coordinator final {
   bool PrefetchDeferred(SlotId id) const;
   const SlotPrefetcher& prefetcher() const { return prefetcher_; }
 
+  /// Whether a read that this home has forwarded could run now, once the home has our clock.
+  bool LetsHomeRead(NodeId home, SlotId id) const;
+  /// See RecentExpiries::latest_ms.
+  uint64_t latest_expiry_ms() const { return runner_.expiries().latest_ms(); }
+
   /// Whether all commands that began in the slot have their replies.
   bool IsIdle(SlotId id) const {
     return slots_[id] == nullptr || (!commits_.HasReplies(*slots_[id]) && !context_.IsPaused(id));
@@ -139,6 +144,7 @@ class Coordinator final {
   const SlotHolds& holds() const { return runner_.holds(); }
   /// Whether events of other nodes are applied as they arrive. False during a merge or a repair.
   bool TakesEvents(SlotId id) const { return !catch_up_.Merging(id); }
+  void ReportDamage(SlotId id, const Status& damage) { catch_up_.OnCorruption(id, damage); }
   /// The number of commands that wait to run or to be acknowledged.
   size_t pending() const { return completions_.open(); }
   /// The error of the failed commit, or empty. No write runs after a failure.

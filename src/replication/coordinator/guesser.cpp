@@ -117,7 +117,7 @@ Guesser::Progress Guesser::CatchUp(const Request& request, Shadow* shadow) {
 void Guesser::Begin(SlotId slot, Shadow* shadow) {
   const SlotReplica& replica = context_.slots->At(slot);
   auto before = NextEventIn(context_, replica, slot, context_.self, context_.clock->WallMs());
-  before.breaks = this;
+  before.breaks = &budget_;
   shadow->changes.emplace(*context_.store, before);
   shadow->clock = replica.clock();
   shadow->writes_run = 0;
@@ -140,31 +140,24 @@ bool Guesser::Recount(Shadow* shadow) {
   const size_t changed_bytes = shadow->changes ? shadow->changes->ChangedBytes() : 0;
   shadow_bytes_ -= std::exchange(shadow->bytes, changed_bytes + shadow->writes_bytes);
   shadow_bytes_ += shadow->bytes;
+  if (shadow->bytes > kKeptWritesBytesMax && ORRERY_MUTATION("shadows-stay-small")) return false;
   return shadow->writes_bytes <= kKeptWritesBytesMax && shadow_bytes_ <= kAllShadowsBytesMax;
 }
 
 // Returns whether the command has run to its end. After a read that has not, the shadow is as before.
 bool Guesser::RunWithinBudget(const Request& request, storage::Transaction* changes, std::string* reply) {
-  running_ = changes;
-  running_->NextCommand();  // the budget must not cut the staging of earlier changes short
-  if (!running_->status().ok()) return false;
-  running_request_ = &request;
+  changes->NextCommand();  // the budget must not cut the staging of earlier changes short
+  if (!changes->status().ok()) return false;
   if (!ORRERY_MUTATION("guesses-draw-by-themselves"))
-    running_->SetSeed(SeedOfCommand(request, request.step->sequence));
-  const size_t budget = ORRERY_MUTATION("guesses-have-no-budget") ? kNever : context_.options.guess_rows_max;
-  rows_left_ = budget;
-  const bool is_valid = RunNextCommand(context_, request, request.instant.ms, running_, reply);
-  rows_in_turn_ += budget - std::exchange(rows_left_, kNever);
-  if (running_->status().ok()) return is_valid;
+    changes->SetSeed(SeedOfCommand(request, request.step->sequence));
+  const size_t rows = ORRERY_MUTATION("guesses-have-no-budget") ? SIZE_MAX : context_.options.guess_rows_max;
+  bool is_valid = false;
+  rows_in_turn_ += budget_.Run(request, changes, rows, [&] {
+    is_valid = RunNextCommand(context_, request, request.instant.ms, changes, reply);
+  });
+  if (changes->status().ok()) return is_valid;
   ORRERY_MARK("guess given up");
-  running_->ForgetFailure();
-  return false;
-}
-
-bool Guesser::AdmitLargeString() {
-  if (context_.executor->IsFast(*running_request_) || ORRERY_MUTATION("guesses-read-large-strings"))
-    return true;
-  Take();
+  changes->ForgetFailure();
   return false;
 }
 

@@ -4,9 +4,9 @@
 #include <optional>
 #include <vector>
 
-#include "orrery/storage/breaks.h"
 #include "replication/context/row_loader.h"
 #include "replication/context/shard_context.h"
+#include "replication/coordinator/copy_budget.h"
 #include "replication/coordinator/pending_queue.h"
 #include "replication/protocol/step.h"
 #include "replication/slots/slot_map.h"
@@ -16,7 +16,7 @@ namespace orrery::replication {
 /// Guesses what the coordinator will reply to a step of a transaction, by running the step on this node's
 /// copy of the slot (docs/internals/features.md). It changes no stored row. A guess may be wrong, so the
 /// leader compares it with the real reply. Owned by the Coordinator; used on its loop.
-class Guesser final : private storage::Breaks {
+class Guesser final {
  public:
   /// Larger requests and replies are not worth running twice.
   static constexpr size_t kBytesMax = size_t{64} << 10;
@@ -63,17 +63,13 @@ class Guesser final : private storage::Breaks {
   Progress RunIn(Shadow* shadow, const Request& request, std::string* reply);
   bool Recount(Shadow* shadow);
   bool RunWithinBudget(const Request& request, storage::Transaction* changes, std::string* reply);
-  /// A guess cannot pause, because the slot may change. So it fails where a command would take a break.
-  void Take() override { running_->Fail(Status::Unavailable("too much work for a guess")); }
-  bool AdmitLargeString() override;
 
   ShardContext& context_;
   RowLoader& loader_;
   PendingQueue arrived_;
   SlotMap<Shadow> shadows_;
   size_t shadow_bytes_ = 0;  ///< of all shadows
-  storage::Transaction* running_ = nullptr;
-  const Request* running_request_ = nullptr;
+  CopyBudget budget_{&context_};
   size_t rows_in_turn_ = 0;
   std::vector<TransactionId> heard_;  ///< since the last tick
   std::vector<SlotId> silent_;        ///< their shadows are to be forgotten

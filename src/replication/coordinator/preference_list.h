@@ -29,11 +29,13 @@ struct Participants {
 
   /// Returns nullptr if the node is not among `others`.
   const Participant* FindOther(NodeId node) const;
+  bool IsHomeInService(NodeId other) const {
+    const Participant* const found = FindOther(other);
+    return found != nullptr && !found->pending && !found->is_fallback();
+  }
   /// Whether the node that forwarded the request is a home in service, both in its view and in ours.
   bool IsEntryAHome(const Request& request) const {
-    if (request.entry_count == 0) return false;
-    const Participant* entry = FindOther(request.entry);
-    return entry != nullptr && !entry->pending && !entry->is_fallback();
+    return request.entry_count != 0 && IsHomeInService(request.entry);
   }
   /// Whether we and all earlier participants have kept our parts, and no home has gone out of service.
   bool HasLostNoneOf(const Participants& before) const;

@@ -27,6 +27,8 @@ class RecentExpiries {
   /// The earliest time at which the request can run, from its instant up to the coordinator's clock. Any
   /// argument may be a key.
   uint64_t EarliestTime(const Request& request, uint64_t now_ms) const;
+  /// No request with this instant or a later one is late.
+  uint64_t latest_ms() const { return latest_ms_; }
 
  private:
   struct Key {

@@ -47,6 +47,8 @@ bool MayTakeLongWithFewRows(const ShardContext& context, const SlotReplica& repl
       return true;
   }
   if (request.args.size() < 2) return false;
+  if (request.args.size() > 2 && context.executor->MayComputeLong(request))
+    return !ORRERY_MUTATION("lcs-in-one-step");
   const bool walks_keys = IsInternalRequest(InternalRequest::kScan, request) ||
                           IsInternalRequest(InternalRequest::kExport, request);
   return walks_keys && !ORRERY_MUTATION("strings-walked-in-one-step");

@@ -77,6 +77,7 @@ class RequestRunner final : private storage::FoldRule, private storage::ExpiryWi
   /// See SlotHolds::Lapsed.
   void OnHoldLapsed(CoordinatedSlot* slot, bool in_doubt) const;
   LongCommands& long_commands() { return long_commands_; }
+  const RecentExpiries& expiries() const { return expiries_; }
   SlotHolds& holds() { return holds_; }
   const SlotHolds& holds() const { return holds_; }
 

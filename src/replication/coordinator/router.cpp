@@ -64,9 +64,12 @@ void Router::Route(PendingPtr pending) {
   if (pending->request.is_guess)
     return IsSteady() ? coordinator_.Guess(std::move(pending))
                       : End({std::move(pending)}, {Outcome::kNotHere, ""});
+  const bool is_steady = IsSteady();
+  const bool is_ours = is_steady && first_home_slots_.Contains(slot);
+  if (is_steady && !is_ours && home_reads_.TryAdd(&pending)) return;
+  if (!ORRERY_MUTATION("writes-overtake-home-reads")) home_reads_.ForwardWaiting(slot);
   // The coordinator refuses a request that is too old, so the short way need not read the clock.
-  if (IsSteady() && first_home_slots_.Contains(slot)) return RunHere(std::move(pending));
-  Dispatch({std::move(pending)});
+  is_ours ? RunHere(std::move(pending)) : Dispatch({std::move(pending)});
 }
 
 bool Router::IsSteady() const {
@@ -96,6 +99,9 @@ void Router::DeliverEnded() {
 
 void Router::Fail(const std::string& why) {
   disk_error_ = why;
+  home_reads_.ForwardAll();
+  for (PendingQueue reads = home_reads_.TakeAnswered(); !reads.empty();)
+    End({reads.pop_front()}, {Outcome::kDiskError, why});
   for (std::vector<RoutedRequest>* waiting : {&starting_, &waiting_}) {
     for (RoutedRequest& sent : std::exchange(*waiting, {})) End(std::move(sent), {Outcome::kDiskError, why});
   }
@@ -348,6 +354,12 @@ void Router::OnCommitTell(const CommitTellMessage& tell) {
 void Router::AfterCommit(const std::vector<SlotId>& changed) {
   held_replies_.AfterCommit(changed, release_);
   reply_search_.AfterCommit();
+  for (PendingQueue reads = home_reads_.TakeAnswered(); !reads.empty();) Deliver(reads.pop_front());
+  for (const auto& [home, ask] : read_asks_) {
+    context_.outbox->SendDurable(home, IsSteady() ? AnswerReadAsk(context_, coordinator_, home, ask)
+                                                  : ReadGrantMessage{ask.id, ask.loop});
+  }
+  read_asks_.clear();
 }
 
 // Queues the request for a retry, ahead of later requests for its slot.
@@ -400,6 +412,7 @@ void Router::OnReachChanged() {
   }
   SendAnswers();
   DispatchStarting();
+  home_reads_.ForwardAll();
   std::set<SlotId> repeating;
   for (RoutedRequest& sent : TakeSentIf([this](const RoutedRequest& s) { return !Reaches(s.peer); }))
     Lost(std::move(sent), &repeating);
@@ -471,6 +484,7 @@ void Router::OnTick(uint64_t now_us) {
       context_.options.request_timeout_us + kGraceUs + RoutedRequest::kExtensionMaxUs;
   for (GivenBack* list : {&got_back_, &context_.given_back})
     list->ForgetOlderThan(retried_for_us, context_.patience.ClockUs(now_us));
+  home_reads_.OnTick(now_us);
   receipts_.Tick();
   reply_search_.Tick();
   held_replies_.OnTick([this](uint64_t request_id) { return sent_.Find(request_id) != nullptr; });

@@ -14,6 +14,7 @@
 #include "replication/coordinator/coordinator.h"
 #include "replication/coordinator/first_home_slots.h"
 #include "replication/coordinator/held_replies.h"
+#include "replication/coordinator/home_reads.h"
 #include "replication/coordinator/receipts.h"
 #include "replication/coordinator/reply_search.h"
 #include "replication/coordinator/sent_requests.h"
@@ -59,6 +60,9 @@ class Router final : public RequestRouter {
   void OnPartOfFrame(NodeId peer) { last_part_us_[peer] = context_.clock->MonotonicUs(); }
   void OnForwardReply(NodeId from, ForwardReplyMessage&& message);
   void OnCommitTell(const CommitTellMessage& tell);
+  /// The answer follows the turn's commit.
+  void OnReadAsk(NodeId from, ReadAskMessage&& ask) { read_asks_.emplace_back(from, std::move(ask)); }
+  HomeReads& home_reads() { return home_reads_; }
   Receipts& receipts() { return receipts_; }
   ReplySearch& reply_search() { return reply_search_; }
   /// Call this after each commit, with the slots that it changed.
@@ -73,6 +77,7 @@ class Router final : public RequestRouter {
   /// Delivers the responses that the router made itself. Call this at the end of each turn.
   void DeliverEnded();
   bool has_ended() const { return !ended_.empty(); }
+  bool has_work() const { return home_reads_.has_work() || !read_asks_.empty(); }
   /// A commit has failed. Ends all waiting requests and refuses new ones.
   void Fail(const std::string& why);
   /// After Fail: the peers to which requests that write nothing are still forwarded.
@@ -81,7 +86,9 @@ class Router final : public RequestRouter {
   /// Requests wait until this time at most for placements to be compared with another member.
   uint64_t compare_until_us() const { return compare_until_us_; }
   static size_t LoopOfRequest(uint64_t request_id) { return SentRequests::LoopOf(request_id); }
-  size_t pending() const { return sent_.size() + waiting_.size() + starting_.size() + reply_search_.size(); }
+  size_t pending() const {
+    return sent_.size() + waiting_.size() + starting_.size() + reply_search_.size() + home_reads_.size();
+  }
 
  private:
   /// A reply that waits for a link to its peer.
@@ -138,6 +145,9 @@ class Router final : public RequestRouter {
   ReplySearch reply_search_{&context_, &receipts_, [this](PendingPtr write, Response response) {
                               End({std::move(write)}, std::move(response));
                             }};
+  HomeReads home_reads_{&context_, &coordinator_, &sent_,
+                        [this](PendingPtr read) { Dispatch({std::move(read)}); }};
+  std::vector<std::pair<NodeId, ReadAskMessage>> read_asks_;  ///< of this turn
   HeldReplies held_replies_;
   const HeldReplies::Release release_ = [this](uint64_t id, Response response) {
     Release(id, std::move(response));

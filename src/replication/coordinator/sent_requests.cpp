@@ -17,6 +17,7 @@ RoutedRequest* SentRequests::Find(uint64_t id) {
 
 RoutedRequest SentRequests::Take(RoutedRequest* sent) {
   RoutedRequest taken = std::move(*sent);
+  Count(taken.request(), -1);
   if (((taken.request_id - first_) & kNumberMask) < queue_.size()) {
     --unanswered_in_queue_;
     Trim();
@@ -38,6 +39,7 @@ std::vector<RoutedRequest> SentRequests::TakeIf(const Condition& condition) {
     --unanswered_in_queue_;
   }
   Trim();
+  for (const RoutedRequest& sent : taken) Count(sent.request(), -1);
   return taken;
 }
 

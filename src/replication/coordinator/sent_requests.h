@@ -37,16 +37,20 @@ struct RoutedRequest {
 class SentRequests {
  public:
   /// first_number must differ in each incarnation, because a peer may still answer the previous one.
-  SentRequests(size_t loop, uint64_t first_number) : loop_(loop), first_(first_number & kNumberMask) {}
+  SentRequests(size_t loop, uint64_t first_number)
+      : loop_(loop), first_(first_number & kNumberMask), by_slot_(kSlotCount) {}
 
   static size_t LoopOf(uint64_t id) { return id >> kNumberBits; }
   size_t size() const { return unanswered_in_queue_ + lingering_.size(); }
+  bool HasAny(SlotId slot) const { return by_slot_[slot].all != 0; }
+  bool HasOnlyReads(SlotId slot) const { return by_slot_[slot].others == 0; }
   /// Includes the gaps that answered requests have left.
   size_t queue_length() const { return queue_.size(); }
   /// The id of the request that is added next.
   uint64_t NextId() const { return (loop_ << kNumberBits) | ((first_ + queue_.size()) & kNumberMask); }
 
   void Add(RoutedRequest&& sent) {
+    Count(sent.request(), 1);
     queue_.push_back(std::move(sent));
     ++unanswered_in_queue_;
   }
@@ -63,6 +67,16 @@ class SentRequests {
   static constexpr int kNumberBits = 48;
   static constexpr uint64_t kNumberMask = (uint64_t{1} << kNumberBits) - 1;
 
+  struct Unanswered {
+    int32_t all = 0;
+    int32_t others = 0;  ///< than reads
+  };
+
+  void Count(const Request& request, int32_t change) {
+    by_slot_[request.slot].all += change;
+    if (request.traits.writes || request.traits.blocks || request.step)
+      by_slot_[request.slot].others += change;
+  }
   uint64_t NumberBeforeQueue(uint64_t id) const { return first_ - ((first_ - id) & kNumberMask); }
   void Trim();
 
@@ -71,6 +85,7 @@ class SentRequests {
   std::deque<RoutedRequest> queue_;
   size_t unanswered_in_queue_ = 0;
   std::map<uint64_t, RoutedRequest> lingering_;  ///< by number
+  std::vector<Unanswered> by_slot_;
 };
 
 }  // namespace orrery::replication

@@ -80,6 +80,11 @@ void SlotPrefetcher::AheadOf(const std::vector<PendingPtr>& arrived, size_t at) 
   if (at + 1 < arrived.size()) Queues(arrived[at + 1]->request.slot);
 }
 
+void SlotPrefetcher::AheadOfGrant(const std::vector<SlotId>& asked, size_t at) const {
+  if (at + kPointersAhead < asked.size()) Pointers(asked[at + kPointersAhead]);
+  if (at + kQueuesAhead < asked.size()) State(asked[at + kQueuesAhead]);
+}
+
 // The commit has pushed the slots out of the nearest caches.
 void SlotPrefetcher::AheadOfRelease(const std::vector<SlotId>& due, size_t at) const {
   if (at + kQueuesAhead >= due.size()) return;

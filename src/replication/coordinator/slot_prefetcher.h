@@ -51,6 +51,8 @@ class SlotPrefetcher {
   void AheadOf(const std::vector<PendingPtr>& arrived, size_t at) const;
   void AheadOf(const SlotSet& slots, size_t at) const;
   void AheadOf(const std::vector<TurnProbes::Asked>& asked, size_t at) const;
+  /// For a walk that reads no rows.
+  void AheadOfGrant(const std::vector<SlotId>& asked, size_t at) const;
   /// For a walk that only releases replies.
   void AheadOfRelease(const std::vector<SlotId>& due, size_t at) const;
 

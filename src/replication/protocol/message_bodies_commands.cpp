@@ -223,6 +223,39 @@ void Read(Decoder* in, TurnProbeReplyMessage* m) {
   if (m->count == 0) in->Fail();
 }
 
+void Body(const ReadAskMessage& m, Encoder* out) {
+  out->PutVarint(m.id);
+  out->PutU16(m.loop);
+  out->PutU16(m.loops);
+  out->PutVarint(m.slots.size());
+  for (const SlotId slot : m.slots) out->PutU16(slot);
+}
+void Read(Decoder* in, ReadAskMessage* m) {
+  m->id = in->GetVarint();
+  m->loop = in->GetU16();
+  m->loops = in->GetU16();
+  if (m->loop >= m->loops) in->Fail();
+  m->slots.resize(in->GetCount(sizeof(SlotId)));
+  for (SlotId& slot : m->slots) slot = ReadSlot(in);
+}
+
+void Body(const ReadGrantMessage& m, Encoder* out) {
+  out->PutVarint(m.id);
+  out->PutU16(m.loop);
+  out->PutVarint(m.wall_ms);
+  out->PutVarint(m.expired_ms);
+  out->PutVarint(m.fingerprints.size());
+  for (const uint64_t fingerprint : m.fingerprints) out->PutU64(fingerprint);
+}
+void Read(Decoder* in, ReadGrantMessage* m) {
+  m->id = in->GetVarint();
+  m->loop = in->GetU16();
+  m->wall_ms = in->GetVarint();
+  m->expired_ms = in->GetVarint();
+  m->fingerprints.resize(in->GetCount(sizeof(uint64_t)));
+  for (uint64_t& fingerprint : m->fingerprints) fingerprint = in->GetU64();
+}
+
 void Body(const CountedReplyMessage& m, Encoder* out) {
   out->PutU64(m.count);
   Body(static_cast<const ProbeReplyMessage&>(m), out);

@@ -142,6 +142,26 @@ struct TurnProbeReplyMessage {
   uint64_t count = 0;  ///< never 0
 };
 
+/// "In which state would you read these slots now?" One question serves all home reads in a turn of the
+/// asking loop.
+struct ReadAskMessage {
+  static constexpr uint8_t kType = 49;
+  uint64_t id = 0;  ///< ascending for each asking loop
+  uint16_t loop = 0;
+  uint16_t loops = 1;  ///< the number of the asker's loops
+  std::vector<SlotId> slots;
+};
+
+struct ReadGrantMessage {
+  static constexpr uint8_t kType = 50;
+  uint64_t id = 0;
+  uint16_t loop = 0;        ///< the asker's
+  uint64_t wall_ms = 0;     ///< the time at which the reads run
+  uint64_t expired_ms = 0;  ///< a read with an earlier instant may be late
+  /// One for each slot; 0 if its reads must be forwarded. Empty if that holds for all slots of the sender.
+  std::vector<uint64_t> fingerprints = {};
+};
+
 /// A ProbeReplyMessage for the slot's first home, if that node has asked for the count before.
 struct CountedReplyMessage : ProbeReplyMessage {
   static constexpr uint8_t kType = 30;
@@ -458,15 +478,17 @@ struct FillMessage {
   uint64_t excess() const { return limit != 0 && bytes > limit ? bytes - limit : 0; }
 };
 
-using Message = std::variant<
-    ForwardMessage, ForwardReplyMessage, EventMessage, AckMessage, ProbeMessage, ProbeReplyMessage,
-    TurnProbeMessage, TurnProbeReplyMessage, CountedReplyMessage, ClockMessage, ClockAskMessage,
-    ClockTellMessage, BehindMessage, CommitAskMessage, CommitTellMessage, MergeRequestMessage,
-    MergePartMessage, HintMessage, HintAckMessage, HintOfferMessage, HintWantMessage, SummaryMessage,
-    FillMessage, GossipMessage, SurveyMessage, SurveyReplyMessage, OwnershipMessage, OwnershipHashMessage,
-    OwnershipDigestsMessage, TransferAskMessage, TransferGrantMessage, ReachCheckMessage, PruneAskMessage,
-    PruneAnswerMessage, MergeAskMessage, MergeTreeMessage, BusMessage, WorkingMessage, ReceiptMessage,
-    ReceiptAskMessage, ReceiptTellMessage, PieceMessage, PieceAckMessage, EchoMessage>;
+using Message =
+    std::variant<ForwardMessage, ForwardReplyMessage, EventMessage, AckMessage, ProbeMessage,
+                 ProbeReplyMessage, TurnProbeMessage, TurnProbeReplyMessage, CountedReplyMessage,
+                 ClockMessage, ClockAskMessage, ClockTellMessage, BehindMessage, CommitAskMessage,
+                 CommitTellMessage, MergeRequestMessage, MergePartMessage, HintMessage, HintAckMessage,
+                 HintOfferMessage, HintWantMessage, SummaryMessage, FillMessage, GossipMessage, SurveyMessage,
+                 SurveyReplyMessage, OwnershipMessage, OwnershipHashMessage, OwnershipDigestsMessage,
+                 TransferAskMessage, TransferGrantMessage, ReachCheckMessage, PruneAskMessage,
+                 PruneAnswerMessage, MergeAskMessage, MergeTreeMessage, BusMessage, WorkingMessage,
+                 ReceiptMessage, ReceiptAskMessage, ReceiptTellMessage, PieceMessage, PieceAckMessage,
+                 EchoMessage, ReadAskMessage, ReadGrantMessage>;
 
 /// The size of the values in the message; 0 for types without values. All other parts of a message are small.
 size_t ValueBytes(const Message& message);

@@ -128,6 +128,10 @@ size_t Shard::LoopOf(const Message& message) const {
   if (const auto* reply = std::get_if<TurnProbeReplyMessage>(&message)) {
     return reply->loop % context_.options.loop_count;
   }
+  if (const auto* ask = std::get_if<ReadAskMessage>(&message))
+    return ask->loops == context_.options.loop_count ? ask->loop : context_.options.loop_index;
+  if (const auto* grant = std::get_if<ReadGrantMessage>(&message))
+    return grant->loop % context_.options.loop_count;
   if (const auto* ack = std::get_if<PieceAckMessage>(&message))
     return ack->loop % context_.options.loop_count;
   if (const auto* answer = std::get_if<PruneAnswerMessage>(&message)) {
@@ -206,6 +210,8 @@ void Shard::Handle(NodeId from, Message& message) {
     void operator()(CountedReplyMessage& m) { shard.coordinator_.OnCountedReply(from, m); }
     void operator()(TurnProbeMessage& m) { shard.OnTurnProbe(from, m); }
     void operator()(TurnProbeReplyMessage& m) { shard.coordinator_.OnTurnProbeReply(from, m); }
+    void operator()(ReadAskMessage& m) { shard.router_.OnReadAsk(from, std::move(m)); }
+    void operator()(ReadGrantMessage& m) { shard.router_.home_reads().OnGrant(from, m); }
     void operator()(ClockAskMessage& m) { shard.copies_.OnAsk(from, m); }
     void operator()(ClockTellMessage& m) { shard.copies_.OnTell(from, m); }
     void operator()(CommitAskMessage& m) { shard.coordinator_.OnCommitAsk(from, m); }

@@ -22,6 +22,7 @@ void Shard::EndTurn() {
   catch_up_.ApplyNextSlice();
   catch_up_.FlushAcks();
   hints_.FlushAcks();
+  router_.home_reads().SendAsks();
   FlushNow();
   if (ORRERY_MUTATION("acknowledged-before-the-commit")) FlushDurable();
   CommitTurn();

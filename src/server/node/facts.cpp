@@ -24,6 +24,7 @@ void WriteCounters(NodeLoop& loop, LoopFacts* facts) {
                      {"probes_sent", stats.probes_sent},
                      {"probes_joined", stats.probes_joined},
                      {"probes_spared", stats.probes_spared},
+                     {"home_reads", stats.home_reads},
                      {"reads_repaired", stats.reads_repaired},
                      {"siblings_gained", loop.derived_index().siblings_gained()},
                      {"hints_stored", stats.hints_stored},

@@ -11,6 +11,8 @@
 namespace orrery::storage::resident {
 namespace {
 
+constexpr size_t kLargeEntryBytes = size_t{1} << 20;
+
 // If all entries were used lately, one eviction must not visit them all.
 constexpr size_t kSparedMax = 64;
 
@@ -205,10 +207,12 @@ void Entries::PrefetchNextOfQueue(const Order& order, Order::Position gone, bool
 void Entries::SetValue(Entry* entry, std::string_view value) {
   BytesOf(*entry) -= entry->cost();
   entry->SetValue(value);
+  if (entry->key().size() + value.size() >= kLargeEntryBytes) had_large_.Add(LeadingSlot(entry->key()));
   BytesOf(*entry) += entry->cost();
 }
 
 void Entries::ClearValue(Entry* entry, Entry::State state) {
+  if (state == Entry::State::kUnknown) had_large_.Add(LeadingSlot(entry->key()));
   BytesOf(*entry) -= entry->cost();
   entry->ClearValue(state);
   BytesOf(*entry) += entry->cost();

@@ -116,6 +116,8 @@ class Entries {
   Order& OrderOf(Table table, SlotId slot);
   /// True only if all gaps of the order are empty, so that a key without an entry does not exist.
   bool IsComplete(Table table, SlotId slot) const { return complete_[NumberOf(table)].Has(slot); }
+  /// A value that memory does not keep counts as large.
+  bool HasHadLargeEntry(SlotId slot) const { return had_large_.Has(slot); }
   /// Says that the disk has no keys of this table and slot. Ignored if the order has entries.
   void NoteEmpty(Table table, SlotId slot);
   /// Says that each key of this table and slot has an entry with its value. REQUIRES: no cursor is open.
@@ -234,6 +236,7 @@ class Entries {
   std::deque<Entry*> doomed_;
   std::vector<Order::Tree> doomed_trees_;  // more of them; empty if doomed_ is
   SlotBits may_have_doomed_;
+  SlotBits had_large_;
   Link clean_;
   size_t clean_bytes_ = 0;
   size_t dirty_bytes_ = 0;

@@ -30,6 +30,10 @@ bool ResidentStore::MayLack(SlotId slot) const {
   return !entries_->IsComplete(Table::kRows, slot) || !entries_->IsComplete(Table::kIndex, slot);
 }
 
+bool ResidentStore::MayHaveLargeRows(SlotId slot) const {
+  return entries_->HasHadLargeEntry(slot);
+}
+
 // A value that is too large for memory would be read twice.
 bool ResidentStore::Lacks(Table table, std::string_view key) const {
   const Entry* const entry = entries_->Find(table, key, resident::HashEntry(table, key));

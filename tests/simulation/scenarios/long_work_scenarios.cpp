@@ -551,6 +551,17 @@ TEST(KeyWalkScenario, ManyDrawsFromFewRowsMakeItPause) {
   EXPECT_GT(Times("command paused"), paused);
 }
 
+TEST(KeyWalkScenario, ComparisonOfTwoSmallStringsPauses) {
+  Scenario s(Scenario::WithHomeReads());
+  s.RunFor(kNoticedUs);
+  const std::string first = s.Key('a') + ":first", second = s.Key('a') + ":second";
+  const std::string common(2000, 'c');
+  EXPECT_EQ(s.Await(s.Send(s.home(0), {"MSET", first, "a" + common, second, common + "b"})), "+OK\r\n");
+  const uint64_t paused = Times("command paused");
+  EXPECT_EQ(s.Await(s.Send(s.home(1), {"LCS", first, second, "LEN"})), ":2000\r\n");
+  EXPECT_GT(Times("command paused"), paused);
+}
+
 TEST(SparseStringScenario, SourceInAnotherSlotMakesACommandPause) {
   Options options = Scenario::Sizes();
   options.slots = 2;

@@ -40,6 +40,13 @@ Options Scenario::Sizes() {
   options.batching = 0;
   options.shard.request_timeout_us = 1'000'000;
   options.shard.anti_entropy_interval_us = 2'000'000;
+  options.shard.home_read_rows_max = 0;
+  return options;
+}
+
+Options Scenario::WithHomeReads() {
+  Options options = Sizes();
+  options.shard.home_read_rows_max = replication::ShardOptions().home_read_rows_max;
   return options;
 }
 

@@ -23,8 +23,9 @@ class Scenario {
   explicit Scenario(Options options = Sizes(), uint64_t seed = 1);
   ~Scenario();
 
-  /// Five nodes, N = 3, R = W = 2, one slot, no random clients or faults.
+  /// Five nodes, N = 3, R = W = 2, one slot, no random clients or faults. Each read goes to its coordinator.
   static Options Sizes();
+  static Options WithHomeReads();
   /// Like Sizes(), for a cluster that four more nodes can join.
   static Options GrowingFrom(size_t nodes);
 

@@ -11,7 +11,7 @@ namespace {
 class TimeScenario : public testing::Test, protected Scenario {
  protected:
   static Options WithExpiringKeys() {
-    Options options = Sizes();
+    Options options = WithHomeReads();
     options.transfer = true;
     options.whole_ring = false;
     options.slots = 40;
@@ -97,6 +97,26 @@ TEST_F(TimeScenario, ScriptGoesOnIfOtherKeysArePurged) {
   EXPECT_EQ(SlowlyCheckBoth(), ":2\r\n");
   EXPECT_GT(Times("expired rows are purged"), 0U);
   EXPECT_EQ(LateRequests(), 0U);
+  Settle();
+}
+
+// The entry node is a home of the first key.
+TEST_F(TimeScenario, HomeDoesNotReadAtAnInstantBeforeAPurge) {
+  ExpireIn(1000, {a_, b_});
+  Skew(home(0), 900);
+  RunFor(500'000);
+  ASSERT_GT(Times("expired rows are purged"), 0U);
+  EXPECT_EQ(Ask({"EXISTS", a_, b_}), ":0\r\n");
+  Settle();
+}
+
+TEST_F(TimeScenario, HomeLeavesAnExpiredKeyToItsCoordinator) {
+  ExpireIn(500, {a_});
+  cluster().node(home(0)).ShardOf(slot()).SetActiveExpiry(false);
+  Skew(home(0), 900);
+  ASSERT_EQ(Ask({"GET", a_}), "$-1\r\n");
+  EXPECT_EQ(Ask(Multi({{"EXISTS", b_}, {"PERSIST", a_}})), "*2\r\n:1\r\n:0\r\n");
+  cluster().node(home(0)).ShardOf(slot()).SetActiveExpiry(true);
   Settle();
 }
 

@@ -41,10 +41,19 @@ bool ParseLcsOptions(CommandContext& context, Options* options) {
 // Lengths of the longest common subsequences of all pairs of prefixes, row by row.
 class Table {
  public:
-  Table(std::string_view a, std::string_view b) : width_(b.size() + 1), cells_((a.size() + 1) * width_) {
-    for (size_t i = 1; i <= a.size(); ++i) {
-      for (size_t j = 1; j <= b.size(); ++j) {
-        At(i, j) = a[i - 1] == b[j - 1] ? Get(i - 1, j - 1) + 1 : std::max(Get(i - 1, j), Get(i, j - 1));
+  // The table is incomplete if the transaction fails.
+  Table(std::string_view a, std::string_view b, const storage::Transaction& transaction)
+      : width_(b.size() + 1) {
+    constexpr size_t kCellsAtOnce = 4096;
+    cells_.reserve((a.size() + 1) * width_);
+    for (size_t i = 0; i <= a.size(); ++i) {
+      for (size_t first = 0; first < width_; first += kCellsAtOnce) {
+        const size_t end = std::min(first + kCellsAtOnce, width_);
+        transaction.MayTakeBreakAfter((end - first) * sizeof(uint32_t));
+        if (!transaction.status().ok()) return;
+        cells_.resize(i * width_ + end);
+        for (size_t j = std::max<size_t>(first, 1); i > 0 && j < end; ++j)
+          At(i, j) = a[i - 1] == b[j - 1] ? Get(i - 1, j - 1) + 1 : std::max(Get(i - 1, j), Get(i, j - 1));
       }
     }
   }
@@ -126,8 +135,10 @@ void Lcs(CommandContext& context) {
   }
   const std::string a = has_first ? first.Value() : std::string();
   const std::string b = has_second ? second.Value() : std::string();
+  const Table table(a, b, context.transaction);
+  if (!context.transaction.status().ok()) return;
   std::string common;
-  const std::vector<Match> matches = Walk(Table(a, b), a, b, &common);
+  const std::vector<Match> matches = Walk(table, a, b, &common);
   if (options.indexes) return ReplyMatches(context, options, matches, common.size());
   if (options.length) return context.reply.Integer(static_cast<int64_t>(common.size()));
   context.reply.BulkString(common);

@@ -238,6 +238,7 @@ void ChunkedValue::AppendTo(uint64_t offset, uint64_t length, std::string* out) 
   length = LengthWithin(offset, length);
   const size_t start = out->size();
   transaction_.MayTakeBreakAfter(length);
+  if (length > kClearedBytes && !transaction_.status().ok()) return;
   out->reserve(start + length);
   // A walk cannot pause within a gap between two chunks, so the zeros come first.
   while (out->size() < start + length) {
