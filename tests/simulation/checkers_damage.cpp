@@ -40,6 +40,8 @@ void Checkers::NoteDamage(size_t node, SlotId slot, const SlotReplica& replica) 
   if (aside.contains(slot)) return;
   SlotImage& remains = aside[slot];
   if (replica.aside() == nullptr) return;
+  // The damage may have shown just after the commit of this turn's events.
+  copies_.HasClock(node, slot, history_.Applied(slot, replica.aside()->clock));
   replication::RemainsReader reader(&replica);
   if (reader.ReadOn({}).ok()) remains = std::move(reader.image());
 }

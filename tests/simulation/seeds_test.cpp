@@ -31,6 +31,11 @@ TEST(SeedsTest, EventThatLeavesTheBacklogInItsOwnTurnIsKnownToTheCheckers) {
   RunSeeds(71543, 71543);
 }
 
+// Regression in the checkers: a coordinator committed an event, answered, and then found the slot damaged.
+TEST(SeedsTest, CopyThatIsSetAsideInItsOwnTurnIsKnownToTheCheckers) {
+  RunSeeds(153269, 153269);
+}
+
 TEST(SeedsTest, EveryPromiseIsKeptUnderAllFaultsTogether) {
   RunSeeds(301, 400, &AllFaults());
 }
