@@ -208,7 +208,20 @@ Options DrawOptions(uint64_t seed) {
     shard.part_bytes_at_once = 1 + random.Below(100);
     shard.record_piece_bytes = 8 + shard.part_bytes_at_once / 4;
   }
+  if (seed % 6 == 2) FavourHomeReads(&options);
   return options;
+}
+
+void FavourHomeReads(Options* options) {
+  const storage::ResidentLimits usual;
+  options->store.memory_bytes = usual.memory_bytes;
+  options->store.large_value_bytes = usual.large_value_bytes;
+  options->loops_vary = false;
+  if (options->r > 2 || options->w > 2) options->r = options->w = 2;
+  options->shard.eviction = {};
+  if (options->shard.home_read_rows_max == 0)
+    options->shard.home_read_rows_max = replication::ShardOptions().home_read_rows_max;
+  options->extra_reads = 3;
 }
 
 }  // namespace orrery::simulation

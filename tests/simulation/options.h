@@ -26,6 +26,7 @@ struct Options {
   std::set<std::string> faults;
   /// Kinds of keys by letter (key_kinds.h). The keys of a slot take these kinds in turn.
   std::string kinds = "abcdefghjklmnopq";
+  size_t extra_reads = 0;      ///< of its key that follow each command, through its homes
   uint64_t think_us = 20'000;  ///< mean pause of a client between two commands
   size_t loops = 1;            ///< maximum per node
   bool loops_vary = false;     ///< each start of a node draws a new number of loops
@@ -71,5 +72,7 @@ Options DrawOptions(uint64_t seed);
 
 /// Draws slots and keys for MULTI, WATCH and scripts. DrawOptions() does that for some seeds.
 void DrawTransactions(Options* options);
+/// Adds reads, and sets what lets them run at their entry nodes. DrawOptions() does that for some seeds.
+void FavourHomeReads(Options* options);
 
 }  // namespace orrery::simulation

@@ -24,6 +24,7 @@ void RunSeeds(uint64_t first, uint64_t last, const std::set<std::string>* faults
 
 TEST(SeedsTest, EveryPromiseIsKeptUnderDrawnFaults) {
   RunSeeds(1, 300);
+  EXPECT_GT(Mark::All().at("read has run at a home"), 500u);
 }
 
 // Regression in the checkers: with W = 1, a tiny backlog dropped an event before they had seen it.

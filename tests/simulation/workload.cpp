@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orrery/base/check.h"
+#include "orrery/commands/command_table.h"
 #include "simulation/describe.h"
 #include "simulation/sim_client.h"
 #include "simulation/stream_check.h"
@@ -62,6 +63,7 @@ void Workload::Next(size_t client) {
   const std::string& key = keys[random.Below(keys.size())];
   const size_t entry = ChooseEntry(slot);
   Send(Make(client, entry, Choose(key)));
+  for (size_t i = 0; i < cluster_.options().extra_reads; ++i) SendReadThroughAHome(slot, key);
   const size_t crowd = cluster_.options().crowd;
   // One crowd at a time, or the clients would send more than the cluster can answer.
   if (crowd == 0 || under_way_ > cluster_.options().clients || random.Below(3) != 0) return;
@@ -98,6 +100,19 @@ std::vector<std::string> Workload::Choose(const std::string& key) {
                   [this](char kind) { return AnyKey(kind); },
                   keys_};
   return ChooseCommand(draw, key);
+}
+
+// Some kinds of keys are never just read.
+void Workload::SendReadThroughAHome(SlotId slot, const std::string& key) {
+  const auto homes = cluster_.Homes(slot);
+  if (homes.empty()) return;
+  const size_t entry = cluster_.IndexOf(homes[cluster_.random().Below(homes.size())]);
+  for (int tries = 0; tries < 20 && cluster_.IsServing(entry); ++tries) {
+    Command command = Choose(key);
+    const commands::CommandSpec* const spec = commands::CommandTable::Get().Find(command[0]);
+    if (spec != nullptr && (spec->flags & commands::kReadonly) != 0)
+      return void(Submit(entry, std::move(command)));
+  }
 }
 
 // ---- commands and their requests ----

@@ -36,6 +36,7 @@ class Workload final : private RequestListener {
   void Next(size_t client);
   void PlanNext(size_t client);
   std::vector<std::string> Choose(const std::string& key);
+  void SendReadThroughAHome(SlotId slot, const std::string& key);
   std::string AnyKey(char kind);
   size_t ChooseEntry(SlotId slot);
   Call* Make(size_t client, size_t entry, std::vector<std::string> args);
