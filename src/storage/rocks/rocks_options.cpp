@@ -173,7 +173,10 @@ rocksdb::DBOptions MakeDbOptions(const RocksOptions& options,
   db.wal_bytes_per_sync = kMegabyte;  // leaves little to write for the sync once a second
   db.bytes_per_sync = kMegabyte;
   db.compaction_readahead_size = kMegabyte / 4;  // otherwise each block takes a system call
-  db.max_manifest_file_size = 16 * kMegabyte;    // by default, it may outgrow a small cache
+  // For larger writes, the kernel takes large runs of pages. A virtual machine has often given those back to
+  // its host, and a flush then takes twice as long.
+  db.writable_file_max_buffer_size = kMegabyte / 16;
+  db.max_manifest_file_size = 16 * kMegabyte;  // by default, it may outgrow a small cache
   db.write_buffer_manager = std::make_shared<rocksdb::WriteBufferManager>(sizes.write_buffer_bytes);
   db.allow_fallocate = false;  // each new log and table file would take its full size at once
 
