@@ -28,6 +28,10 @@ class StagedChanges::Overlay final : public BufferedRowStore {
     BufferedRowStore::Delete(table, key);
   }
 
+  const PendingBatch::Change* FindRow(std::string_view stored_key) {
+    return pending().Find(Table::kRows, stored_key, HashRow(Table::kRows, stored_key));
+  }
+
   // Entries that came and went would take memory, and each walk would have to pass them. A removal may leave
   // a million, so later calls take the rest. REQUIRES: no cursor is open.
   void ForgetPassed() {
@@ -91,25 +95,18 @@ template <typename Visit>
 Status StagedChanges::VisitChanged(const causality::ScopeRemoval& range, const Visit& visit,
                                    const AfterPiece& after_row) {
   const PendingBatch::Ordered& written = view_->pending().InOrder(Table::kRows);
-  auto next_written = written.lower_bound(HeadedView(SlotRowKey(slot_, range.prefix).view()));
-  auto next_past = pasts_.lower_bound(HeadedView(range.prefix));
-  while (next_written != written.end() || next_past != pasts_.end()) {
-    const bool has_written = next_written != written.end();
-    const std::string_view written_key = has_written ? next_written->first.substr(kSlotPrefixBytes) : "";
-    const bool has_past = next_past != pasts_.end() && (!has_written || next_past->first <= written_key);
-    const std::string_view row_key = has_past ? std::string_view(next_past->first) : written_key;
+  for (auto next = written.lower_bound(HeadedView(SlotRowKey(slot_, range.prefix).view()));
+       next != written.end(); ++next) {
+    const PendingBatch::Change& change = *next->second;
+    const std::string_view row_key = next->first.substr(kSlotPrefixBytes);
     if (!range.Spans(row_key)) break;
-    const PendingBatch::Change* const change =
-        has_written && written_key == row_key ? next_written++->second : nullptr;
-    const auto past = has_past ? next_past++ : pasts_.end();
-    after_row(change != nullptr ? change->value.size() : 0);
+    after_row(change.value.size());
     if (!range.Contains(row_key)) continue;
     causality::Row row;
-    if (change != nullptr && !change->deleted && !causality::DecodeRow(change->value, &row))
+    if (!change.deleted && !causality::DecodeRow(change.value, &row))
       return Status::Corruption("row does not decode");
-    if (has_past) {
-      visit(row_key, std::move(row), std::move(past->second));
-      pasts_.erase(past);
+    if (change.note != 0) {
+      visit(row_key, std::move(row), std::exchange(pasts_[std::exchange(change.note, 0) - 1], {}));
     } else if (IsAdded(row)) {
       visit(row_key, std::move(row), Past());
     }
@@ -146,7 +143,17 @@ Status StagedChanges::RemoveWithoutEnd(const causality::ScopeRemoval& scope,
       slot_, scope, *view_, [&] { return RemoveAllUnder(scope.prefix); },
       [this](std::string_view row_key, const causality::Row& row) { return WriteRow(row_key, {}, row); });
   observer_.EndEvent(view_.get());
+  if (!ORRERY_MUTATION("spared-rows-lose-their-past")) KeepSparedPasts(scope);
   return status;
+}
+
+// A deleted prefix takes the earlier deletions under it out of the order.
+void StagedChanges::KeepSparedPasts(const causality::ScopeRemoval& scope) {
+  for (const std::string& spared : scope.spared) {
+    const std::string key = WithSlot(slot_, scope.prefix + spared);
+    const PendingBatch::Change* const change = view_->FindRow(key);
+    if (change != nullptr && change->deleted && change->note != 0) view_->Delete(Table::kRows, key);
+  }
 }
 
 // Commands read only kRows and kIndex, so the view's key counts need not be exact.
@@ -219,26 +226,29 @@ Status StagedChanges::ChangeRow(const std::string& row_key, const std::vector<ca
   if (Status s = ReadStoredRow(*view_, slot_, row_key, &before); !s.ok()) return s;
   if (before.row == after) return Status::Ok();
   if (Status s = WriteRow(row_key, before, after); !s.ok()) return s;
-  view_->ForgetPassed();
-  auto past = pasts_.lower_bound(HeadedView(row_key));
-  const bool has_past = past != pasts_.end() && past->first == row_key;
-  const bool is_first = !has_past && !IsAdded(before.row);
+  uint32_t& note = view_->FindRow(SlotRowKey(slot_, row_key).view())->note;
+  const bool is_first = note == 0 && !IsAdded(before.row);
   if (!is_first) bytes_ -= BytesOf(row_key, before.row);
-  const bool came_and_went = !has_past && !is_first && after.empty() && removed.empty();
-  if (came_and_went) return Status::Ok();
-  bytes_ += BytesOf(row_key, after);
-  if (!has_past) {
+  const bool came_and_went = note == 0 && !is_first && after.empty() && removed.empty();
+  if (!came_and_went) bytes_ += BytesOf(row_key, after);
+  if (note == 0 && !came_and_went) {
     if (!is_first) before.Clear();
-    if (before.row.empty() && removed.empty() && IsAdded(after)) return Status::Ok();
-    past = pasts_.emplace_hint(past, row_key, Past{std::move(before), {}});
+    if (!before.row.empty() || !removed.empty() || !IsAdded(after)) {
+      pasts_.push_back({std::move(before), {}});
+      note = static_cast<uint32_t>(pasts_.size());
+    }
   }
-  past->second.removed.insert(past->second.removed.end(), removed.begin(), removed.end());
+  if (note != 0) {
+    std::vector<causality::CellId>& all_removed = pasts_[note - 1].removed;
+    all_removed.insert(all_removed.end(), removed.begin(), removed.end());
+  }
+  view_->ForgetPassed();
   return Status::Ok();
 }
 
 Status StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* rows, ChangeSink* sink,
                                const AfterPiece& after_row) {
-  size_t changes_max = view_->pending().InOrder(Table::kRows).size() + pasts_.size();
+  size_t changes_max = view_->pending().InOrder(Table::kRows).size();
   if (sink != nullptr) changes_max = std::min(changes_max, sink->batch_size());
   event->scopes.reserve(scopes_.size());
   event->changes.reserve(changes_max);

@@ -1,7 +1,7 @@
 #pragma once
 
+#include <deque>
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -12,7 +12,6 @@
 #include "orrery/storage/row_observer.h"
 #include "orrery/storage/scope_set.h"
 #include "orrery/storage/stored_row.h"
-#include "storage/batch/headed_key.h"
 
 namespace orrery::storage {
 
@@ -54,6 +53,7 @@ class StagedChanges {
   template <typename Visit>
   Status VisitChanged(const causality::ScopeRemoval& range, const Visit& visit, const AfterPiece& after_row);
   void CloseDerivedEntries();
+  void KeepSparedPasts(const causality::ScopeRemoval& scope);
   Status RemoveAllUnder(std::string_view prefix);
   Status RemoveOneByOne(std::string_view prefix, const std::function<void()>& pause);
   Status RemoveWithoutEnd(const causality::ScopeRemoval& scope, const std::function<void()>& pause);
@@ -66,8 +66,9 @@ class StagedChanges {
   causality::Dot dot_;
   size_t bytes_ = 0;
   ScopeSet scopes_;
-  /// By row key. A changed row has no entry if it was absent before.
-  std::map<HeadedKey<std::string>, Past, ByHeadAndText> pasts_;
+  /// The note of a row's change in the view is its position here, plus one. That change stays among the
+  /// ordered ones. A changed row has no past if it was absent before.
+  std::deque<Past> pasts_;
 };
 
 }  // namespace orrery::storage

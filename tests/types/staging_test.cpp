@@ -8,6 +8,7 @@
 #include "orrery/storage/row_key.h"
 #include "orrery/types/collection_key.h"
 #include "orrery/types/derived_index.h"
+#include "orrery/types/element.h"
 #include "orrery/types/string_type.h"
 #include "types/test_slot.h"
 
@@ -62,6 +63,47 @@ TEST_F(StagingTypeTest, LeavesTheSameRowsAndTheSameEvent) {
     ASSERT_EQ(plain_.Dump(storage::Table::kRows), staged_.Dump(storage::Table::kRows)) << seed;
     ASSERT_EQ(plain_.Dump(storage::Table::kIndex), staged_.Dump(storage::Table::kIndex)) << seed;
   }
+}
+
+TEST_F(StagingTypeTest, SparedRowsAreErasedBeforeOrAfterTheirScope) {
+  const std::string prefix = storage::TagPrefix(0, "key", storage::RowTag::kHash);
+  const auto without_prefix = [&](std::string_view field) {
+    return std::string(
+        std::string_view(ElementRowKey(prefix, storage::RowTag::kHash, field)).substr(prefix.size()));
+  };
+  for (TestSlot* slot : {&plain_, &staged_}) {
+    slot->Run([](Transaction& transaction) {
+      for (const char* field : {"before", "after", "kept", "other"}) Hash(transaction).Put(field, "v");
+    });
+  }
+  plain_.Run([](Transaction& transaction) {
+    for (const char* field : {"before", "after", "other"}) Hash(transaction).Erase(field);
+  });
+  staged_.Run([&](Transaction& transaction) {
+    Hash(transaction).Erase("before");
+    Stage(transaction);
+    transaction.RemoveAllBut(prefix,
+                             {without_prefix("before"), without_prefix("after"), without_prefix("kept")});
+    Hash(transaction).Erase("after");
+    Stage(transaction);
+  });
+  EXPECT_EQ(staged_.Dump(storage::Table::kRows), plain_.Dump(storage::Table::kRows));
+}
+
+// A scope drops the past of the row, so only the stored row shows that its deletion is needed.
+TEST_F(StagingTypeTest, StoredRowStaysHiddenAfterAChangeAndAScope) {
+  const std::string prefix = storage::TagPrefix(0, "key", storage::RowTag::kHash);
+  const std::string row_key(std::string_view(ElementRowKey(prefix, storage::RowTag::kHash, "f")));
+  staged_.Run([](Transaction& transaction) { Hash(transaction).Put("f", "old"); });
+  staged_.Run([&](Transaction& transaction) {
+    Hash(transaction).Put("f", "new");
+    Stage(transaction);
+    transaction.RemoveScope(row_key);
+    Stage(transaction);
+    Hash(transaction).Put("other", "v");
+    Stage(transaction);
+    EXPECT_TRUE(transaction.Get(row_key).empty());
+  });
 }
 
 TEST_F(StagingTypeTest, RowCountsOnceHoweverOftenItChanges) {

@@ -47,6 +47,7 @@ void BufferedRowStore::RetractIfNeedless(Table table, std::string_view key) {
   const uint64_t hash = HashRow(table, key);
   const PendingBatch::Change* const change = pending_.Find(table, key, hash);
   if (change == nullptr || !change->deleted) return;
+  if (change->note != 0 && !ORRERY_MUTATION("noted-deletions-retracted")) return;
   if (pending_.DeletedUntil(table, key) == nullptr && !ORRERY_MUTATION("needed-deletions-retracted")) {
     const auto committed = ReadCommitted(table, key, hash);
     if (!committed.ok() || *committed) return;

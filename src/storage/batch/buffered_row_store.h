@@ -40,7 +40,8 @@ class BufferedRowStore : public RowStore {
   /// finds out that the commit of another shard has failed.
   virtual Status Write(const PendingBatch& batch, Durability durability) = 0;
 
-  /// Takes back the pending deletion of this key, if it has nothing to delete. REQUIRES: no cursor is open.
+  /// Takes back the pending deletion of this key, if it has nothing to delete and no note. REQUIRES: no
+  /// cursor is open.
   void RetractIfNeedless(Table table, std::string_view key);
 
   /// Puts the store into the failed state, like a failed Commit. The first cause is kept.

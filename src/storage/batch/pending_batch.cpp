@@ -88,6 +88,7 @@ PendingBatch::Change& PendingBatch::Obtain(Table table, std::string_view key, ui
   change.key.assign(key);
   change.hash = hash;
   change.deleted_bytes = 0;
+  change.note = 0;
   change.table = table;
   index_.Insert(hash, static_cast<uint32_t>(used_++));
   ++of.changes;

@@ -38,7 +38,8 @@ class PendingBatch {
     std::string key;
     std::string value;
     uint64_t hash = 0;
-    size_t deleted_bytes = 0;  ///< the size of the deleted value; 0 if it is unknown
+    size_t deleted_bytes = 0;   ///< the size of the deleted value; 0 if it is unknown
+    mutable uint32_t note = 0;  ///< for the owner of the batch; it outlasts later changes of the key
     Table table = Table::kRows;
     bool deleted = false;
   };
