@@ -248,6 +248,16 @@ TEST_F(MessagesTest, ACommandThatFailsStillTellsOfItsMisses) {
   ExpectEvents({"keymiss|" + missing});
 }
 
+// A home that ran the read on its own copy could not tell of the miss.
+TEST_F(MessagesTest, MissesAreToldWhicheverNodeTheReadEnters) {
+  const std::string missing = KeyAt(1);
+  ASSERT_EQ(writer_.Run({"CONFIG", "SET", "notify-keyspace-events", "Em"}), "OK");
+  listener_.Run({"PSUBSCRIBE", "__keyevent@0__:*"});
+  for (size_t node = 0; node < 3; ++node) nodes_.Run(node, {"GET", missing});
+  const std::string miss = "keymiss|" + missing;
+  ExpectEvents({miss, miss, miss});
+}
+
 TEST_F(MessagesTest, AChangeInvalidatesWhateverCommandReadTheKey) {
   Track();
   const std::string other = KeyAt(1);

@@ -64,7 +64,7 @@ class RouterTest : public testing::Test, private runtime::Transport, private Com
   causality::HybridClock hybrid_{300'000};
   Outbox outbox_{this};
   Coordinator coordinator_{&context_, &net_.node(1).catch_up, &net_.node(1).hints};
-  Router router_{&context_, &coordinator_, nullptr};
+  Router router_{&context_, &coordinator_};
   std::map<NodeId, std::vector<std::string>> frames_;
 };
 
@@ -488,7 +488,7 @@ TEST_F(RouterTest, IncarnationsUseDifferentRequestIds) {
   const NodeId coordinator = net_.view->ring->Coordinator(ForeignSlot());
   router_.Submit(Forwarded(0).request, [](Response) {});
   ++context_.self.incarnation;
-  Router next_incarnation(&context_, &coordinator_, nullptr);
+  Router next_incarnation(&context_, &coordinator_);
   next_incarnation.Submit(Forwarded(0).request, [](Response) {});
   const auto sent = SentTo<ForwardMessage>(coordinator);
   ASSERT_EQ(sent.size(), 2u);

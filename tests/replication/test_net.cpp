@@ -47,7 +47,7 @@ TestNode::TestNode(TestNet* net, NodeId node_id, const ClusterViewPtr& view, con
       random_(node_id.value),
       catch_up(&context, this),
       hints(&context, hint_store_.get()),
-      survey(&context, &catch_up, &hints, &observer_, nullptr),
+      survey(&context, &catch_up, &hints, &observer_),
       copies(&context, &hints) {
   context.options = options;
   context.clock = &net->clock;

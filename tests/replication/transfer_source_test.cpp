@@ -53,7 +53,7 @@ class TransferSourceTest : public testing::Test, private runtime::Transport {
   causality::HybridClock hybrid_{300'000};
   Outbox outbox_{this};
   Coordinator coordinator_{&context_, &net_.node(1).catch_up, &net_.node(1).hints};
-  OwnershipSync book_{&context_, nullptr, [](const auto& done) { done(Status::Ok()); }};
+  OwnershipSync book_{&context_, [](const auto& done) { done(Status::Ok()); }};
   TransferSource source_{&context_, &net_.node(1).catch_up, &coordinator_, &book_};
   std::vector<std::string> frames_;
   int synced_turns_ = 0;

@@ -64,25 +64,38 @@ TEST(UvLoopTest, ATaskThatPostsItselfLetsTurnsEndAndOtherThreadsIn) {
   EXPECT_GE(turns, tasks / 2);
 }
 
-// Some answers come while the other loop polls, some while it sleeps, and some just in between.
-TEST(UvLoopTest, NoExpectedTaskIsMissed) {
-  constexpr int kTrips = 4000;
-  UvLoop here, there;
-  std::jthread thread([&] { there.Run(); });
-  int trips = 0;
-  const std::function<void()> ask = [&] {
-    there.Post([&, delay_us = trips % 100] {
-      for (const uint64_t end_us = there.MonotonicUs() + delay_us; there.MonotonicUs() < end_us;) continue;
-      here.Post([&] { ++trips < kTrips ? ask() : here.Stop(); });
-      there.ExpectTask();
-    });
-    here.ExpectTask();
+// Visits, tasks and timers all change one plain counter. The thread sanitizer watches this test, too.
+TEST(UvLoopTest, VisitorsComeOnlyBetweenTurns) {
+  constexpr int kRounds = 2000;
+  UvLoop host;
+  int count = 0;
+  bool is_in_turn = false;
+  const auto work = [&] {
+    is_in_turn = true;
+    ++count;
   };
-  here.Post(ask);
-  here.After(60'000'000, [&] { here.Stop(); });
-  here.Run();
-  there.Stop();
-  EXPECT_EQ(trips, kTrips);
+  host.OnTurnEnd([&] { is_in_turn = false; });
+  std::jthread thread([&] { host.Run(); });
+  int visits = 0;
+  bool is_all_done = false;
+  const auto visit = [&] {
+    EXPECT_FALSE(is_in_turn);
+    is_all_done = ++count == ++visits + 2 * kRounds;
+  };
+  for (int round = 0; round < kRounds; ++round) {
+    host.TryVisit(visit);
+    host.Post([&, round] {
+      work();
+      host.After(round % 100, work);
+    });
+    const int before = visits;
+    while (visits == before) {
+      std::this_thread::yield();
+      host.TryVisit(visit);
+    }
+  }
+  while (!is_all_done) host.TryVisit(visit);  // only the timers wake the loop now
+  host.Stop();
 }
 
 TEST(UvLoopTest, StopsFromAnotherThreadAndRunsAgain) {

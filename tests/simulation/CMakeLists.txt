@@ -40,7 +40,7 @@ orrery_test(simulation_scenarios_test
           scenarios/long_removal_scenarios.cpp scenarios/long_repair_scenarios.cpp scenarios/long_script_scenarios.cpp
           scenarios/long_work_scenarios.cpp scenarios/large_string_scenarios.cpp scenarios/user_scenarios.cpp
           scenarios/disk_read_scenarios.cpp scenarios/disk_room_scenarios.cpp scenarios/slow_sync_scenarios.cpp
-          scenarios/home_read_scenarios.cpp scenarios/pause_scenarios.cpp
+          scenarios/home_read_scenarios.cpp scenarios/pause_scenarios.cpp scenarios/visit_scenarios.cpp
           scenarios/receipt_scenarios.cpp scenarios/restart_scenarios.cpp scenarios/zone_scenarios.cpp
   DEPS orrery_simulation)
 

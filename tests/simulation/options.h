@@ -38,6 +38,7 @@ struct Options {
   bool transfer = false;           ///< members can join and leave while there is data
   bool faulty_founding = false;    ///< faults already strike while the nodes meet
   bool heeds_broken_links = true;  ///< false: two homes without a link both go on coordinating
+  double visits = 0.75;            ///< chance that a loop between two turns lets a visitor in
   double batching = 0.3;           ///< chance that a turn waits for more input
   commands::AtomicCommands atomic_commands = commands::AtomicCommands::kWrites;
   size_t long_step_bytes = replication::WorkMeter::kLongStepBytes;

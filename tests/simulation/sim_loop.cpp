@@ -31,6 +31,11 @@ void SimLoop::Post(std::function<void()> task) {
   (node_.is_quiet() ? quiet_timers_ : counted_timers_).After(last_post_us_ - MonotonicUs(), std::move(task));
 }
 
+// A real loop may be busy at any time.
+void SimLoop::TryVisit(absl::FunctionRef<void()> visit) {
+  if (!turn_end_planned && node_.chance().Unit() < node_.options().visits) visit();
+}
+
 runtime::TurnEndId SimLoop::OnTurnEnd(std::function<void()> callback) {
   turn_ends_.emplace(++last_turn_end_, std::move(callback));
   return last_turn_end_;

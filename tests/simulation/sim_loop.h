@@ -25,7 +25,7 @@ class SimLoop final : public runtime::EventLoop {
   }
   void Cancel(runtime::TimerId id) override { quiet_timers_.Cancel(id); }
   void Post(std::function<void()> task) override;
-  void ExpectTask() override {}
+  void TryVisit(absl::FunctionRef<void()> visit) override;
   runtime::TurnEndId OnTurnEnd(std::function<void()> callback) override;
   void RemoveTurnEnd(runtime::TurnEndId id) override { turn_ends_.erase(id); }
   void LimitTurn(size_t /*bytes*/) override {}

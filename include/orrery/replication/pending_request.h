@@ -57,7 +57,7 @@ class PendingRequest {
   uint32_t frees_bytes = 0;    ///< set if it must keep up with the slot's writers
   uint64_t begun_us = 0;       ///< when the entry node sent it, or when it arrived
   uint64_t deadline_us = 0;
-  uint64_t probe_id = 0;     ///< the probe that it waits for; 0: none
+  uint64_t probe_id = 0;     ///< the probe, or a home read's ask, that it waits for; 0: none
   uint64_t row_hint = 0;     ///< for RowStore::PrefetchRow
   uint64_t load_ticket = 0;  ///< for RowLoader::IsDone
 

@@ -93,6 +93,10 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   }
   /// Handles a message that another loop of this node has received for a slot or a request of this loop.
   void OnMessage(NodeId from, Message message);
+  /// For another loop, while this one sleeps.
+  void AdmitVisitor(absl::FunctionRef<void(Guesser*)> visit) {
+    if (!failed_) visit(&coordinator_.guesser());
+  }
   void SendGossip(NodeId to, std::string bytes);
   /// The message leaves after the commit of this turn, or never if the commit fails.
   void SendCommittedGossip(NodeId to, std::string bytes);
@@ -110,6 +114,10 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   messaging::Bus& bus() { return bus_; }
   messaging::Invalidator& invalidator() { return feed_.invalidator(); }
 
+  /// Call this before each EndTurn.
+  void AnswerGuesses() {
+    if (!failed_) coordinator_.guesser().Run();
+  }
   void EndTurn();
   /// Syncs the commit of this turn to disk, whatever the policy is. For rare changes that must not be lost.
   void SyncTurn() { sync_turn_ = true; }
@@ -247,7 +255,6 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   TransferTarget transfer_target_;
   TransferSource transfer_source_;
   SlotSyncer syncer_;
-  LoopMessenger* messenger_;
   std::function<void(NodeId, std::string_view)> on_gossip_;
   std::function<void(uint64_t)> on_paused_;
   uint64_t reported_pause_id_ = 0;

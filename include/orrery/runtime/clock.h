@@ -16,4 +16,9 @@ class Clock {
   virtual uint64_t MonotonicUs() const = 0;
 };
 
+/// How far apart two times are.
+constexpr uint64_t Distance(uint64_t a, uint64_t b) {
+  return a > b ? a - b : b - a;
+}
+
 }  // namespace orrery::runtime

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -18,7 +20,7 @@ using TurnEndId = uint64_t;
 /// ends before the loop sleeps again. At its end, the loop first runs the OnTurnEnd() callbacks, which commit
 /// the changes of the turn as a group. It then sends everything that was written to connections.
 ///
-/// Used on the loop's thread only, except for Post().
+/// Used on the loop's thread only, except for Post() and TryVisit().
 class EventLoop : public Clock, public Timers {
  public:
   /// Microseconds since the Unix epoch. Only for what clients see, such as the command TIME.
@@ -27,9 +29,10 @@ class EventLoop : public Clock, public Timers {
   /// Runs the task on the loop, later. May be called on any thread. Tasks from the same thread run in order.
   /// Tasks that still wait when the loop is destroyed do not run.
   virtual void Post(std::function<void()> task) = 0;
-  /// Says that another thread will probably post a task within microseconds. The loop then waits for it a
-  /// moment before it sleeps, because waking a thread takes longer than that.
-  virtual void ExpectTask() = 0;
+  /// Calls `visit` on the calling thread if the loop sleeps between two turns, and keeps it asleep meanwhile.
+  /// That is much faster than waking it. A loop that has had no visitors for a while refuses the first one.
+  /// `visit` must be short. It may use the loop's data, but no timers or connections, and it starts no turn.
+  virtual void TryVisit(absl::FunctionRef<void()> visit) = 0;
 
   /// Runs the callback at the end of every turn in which something happened. Callbacks run in the order in
   /// which they were registered.

@@ -25,6 +25,10 @@ enum class KeyEventClass : uint16_t {
 /// A set of classes, one bit each.
 using KeyEventClasses = uint16_t;
 
+constexpr bool Includes(KeyEventClasses classes, KeyEventClass one) {
+  return (classes & static_cast<KeyEventClasses>(one)) != 0;
+}
+
 /// The value of `notify-keyspace-events`.
 struct KeyEventSettings {
   KeyEventClasses classes = 0;

@@ -326,9 +326,7 @@ class Transaction {
   /// Counts a key that this command removes because it has expired.
   void NoteExpiredKey() { ++expired_keys_; }
   uint64_t expired_keys() const { return expired_keys_; }
-  bool Wants(KeyEventClass kind) const {
-    return (context_.wanted_key_events & static_cast<KeyEventClasses>(kind)) != 0;
-  }
+  bool Wants(KeyEventClass kind) const { return Includes(context_.wanted_key_events, kind); }
   /// Records a keyspace notification, if its class is wanted. name: a static string.
   void NoteKeyEvent(KeyEventClass kind, std::string_view name, uint8_t db, std::string_view key) {
     if (Wants(kind)) key_events_.push_back({db, name, std::string(key)});

@@ -178,7 +178,8 @@ struct ShardContext : ShardEnvironment {
   const causality::SlotClock& OnDisk(const SlotReplica& replica) const {
     return options.sync == SyncPolicy::kEverySecond ? replica.synced() : replica.clock();
   }
-  bool Owns(SlotId slot) const { return slot % options.loop_count == options.loop_index; }
+  bool Owns(SlotId slot) const { return LoopOf(slot) == options.loop_index; }
+  size_t LoopOf(SlotId slot) const { return slot % options.loop_count; }
 };
 
 }  // namespace orrery::replication

@@ -9,6 +9,7 @@
 #include "orrery/runtime/random.h"
 #include "orrery/runtime/timers.h"
 #include "orrery/storage/row_store.h"
+#include "replication/context/loop_messenger.h"
 #include "replication/protocol/outbox.h"
 #include "replication/replica/slot_table.h"
 #include "replication/slots/pending_parts.h"
@@ -31,6 +32,7 @@ struct ShardEnvironment {
   storage::RowObserver* observer = nullptr;
   PendingParts* pending_parts = nullptr;
   CommandExecutor* executor = nullptr;
+  LoopMessenger* messenger = nullptr;  ///< may be null if there is only one loop
   std::function<void(const std::string&)> log;
 
   // Owned by the Shard.

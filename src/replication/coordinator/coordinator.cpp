@@ -58,7 +58,6 @@ void Coordinator::BeginTurn() {
 
 void Coordinator::BeforeCommit() {
   BeginTurn();
-  guesser_.Run();
   VisitPutOff();
   EnqueueArrived();
   // By index, because running a command may add slots.

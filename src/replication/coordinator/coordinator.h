@@ -57,8 +57,7 @@ class Coordinator final {
 
   /// Delivers the response after Submit has returned. The commands of a slot run in order.
   void Submit(PendingPtr pending);
-  /// Like Submit, for a request that is_guess.
-  void Guess(PendingPtr pending) { guesser_.Submit(std::move(pending)); }
+  Guesser& guesser() { return guesser_; }
 
   // A lone node runs a whole transaction between two other commands, and commits it in one batch. It needs
   // neither holds nor a commit record (InPlaceAttempt).

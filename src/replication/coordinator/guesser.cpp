@@ -41,10 +41,31 @@ void Guesser::Run() {
   for (size_t left = kGuessesPerTurn;
        left > 0 && !arrived_.empty() && rows_in_turn_ < context_.options.guess_rows_max; --left) {
     PendingPtr pending = arrived_.pop_front();
-    pending->request.reply_share = kBytesMax;
-    std::string reply = EncodeStepReply(Guess(std::move(pending->request)));
-    Deliver(std::move(pending), {Outcome::kReply, std::move(reply)});
+    Request& request = pending->request;
+    request.reply_share = kBytesMax;
+    const size_t loop = context_.LoopOf(request.slot);
+    auto guess = context_.Owns(request.slot) ? Guess(std::move(request)) : TryGuessAsVisitor(&request);
+    guess ? Deliver(std::move(pending), {Outcome::kReply, EncodeStepReply(std::move(*guess))})
+          : context_.messenger->PostRequest(loop, std::move(pending));
   }
+}
+
+// Waking the slot's loop, and being woken by it, takes ten times as long as most calls. Takes the request
+// only if it returns a reply.
+std::optional<StepReply> Guesser::TryGuessAsVisitor(Request* request) {
+  std::optional<StepReply> guess;
+  if (ORRERY_MUTATION("guesses-always-wake-their-loop")) return guess;
+  context_.messenger->TryVisit(context_.LoopOf(request->slot), [&](Guesser* host) {
+    if (!host->HasEarlierSteps(*request) && !ORRERY_MUTATION("visits-overtake-posted-guesses")) {
+      ORRERY_MARK("guess follows the posted ones");
+      return;
+    }
+    ORRERY_MARK("guess has visited another loop");
+    host->rows_in_turn_ = rows_in_turn_;
+    guess = host->Guess(std::move(*request));
+    rows_in_turn_ = host->rows_in_turn_;
+  });
+  return guess;
 }
 
 void Guesser::Forget(SlotId slot) {
@@ -52,17 +73,21 @@ void Guesser::Forget(SlotId slot) {
   shadows_.Erase(slot);
 }
 
+bool Guesser::HasEarlierSteps(const Request& request) const {
+  const Step& step = *request.step;
+  const Shadow* const shadow = shadows_.Find(request.slot);
+  return step.sequence == 0 ||
+         (shadow != nullptr && shadow->attempt == step.attempt && shadow->steps == step.sequence);
+}
+
 // Returns null if an earlier step is missing.
 Guesser::Shadow* Guesser::ShadowFor(const Request& request) {
-  const Step& step = *request.step;
-  if (!context_.InService(request.slot)) return nullptr;
-  if (step.sequence == 0) {
+  if (!context_.InService(request.slot) || !HasEarlierSteps(request)) return nullptr;
+  if (request.step->sequence == 0) {
     Forget(request.slot);
-    shadows_.Emplace(request.slot)->attempt = step.attempt;
+    shadows_.Emplace(request.slot)->attempt = request.step->attempt;
   }
-  Shadow* const shadow = shadows_.Find(request.slot);
-  const bool fits = shadow != nullptr && shadow->attempt == step.attempt && shadow->steps == step.sequence;
-  return fits ? shadow : nullptr;
+  return shadows_.Find(request.slot);
 }
 
 StepReply Guesser::Guess(Request&& request) {
@@ -85,7 +110,7 @@ StepReply Guesser::Guess(Request&& request) {
     return {StepReply::Verdict::kLost};
   }
   if (progress != Progress::kDone || reply.body.size() > kBytesMax || LimitOfTooLargeReply(reply.body))
-    return {StepReply::Verdict::kLost};
+    return {StepReply::Verdict::kYield};
   ORRERY_MARK("reply of a step guessed");
   if (shadow->changes->changed()) reply.verdict = StepReply::Verdict::kChanged;
   return reply;

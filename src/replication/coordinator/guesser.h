@@ -15,7 +15,8 @@ namespace orrery::replication {
 
 /// Guesses what the coordinator will reply to a step of a transaction, by running the step on this node's
 /// copy of the slot (docs/internals/features.md). It changes no stored row. A guess may be wrong, so the
-/// leader compares it with the real reply. Owned by the Coordinator; used on its loop.
+/// leader compares it with the real reply. Owned by the Coordinator; used on its loop, and by the Guessers of
+/// other loops while that one sleeps.
 class Guesser final {
  public:
   /// Larger requests and replies are not worth running twice.
@@ -23,8 +24,9 @@ class Guesser final {
 
   Guesser(ShardContext* context, RowLoader* loader) : context_(*context), loader_(*loader) {}
 
-  /// The response is a StepReply, whose verdict is kLost if there is no guess. The step's sequence counts
-  /// only commands, and its traits say whether the command writes. It has a token once the slot is held.
+  /// The response is a StepReply. Its verdict is kYield if this step gets no guess, and kLost if the later
+  /// ones get none either. The step's sequence counts only commands, and its traits say whether the command
+  /// writes. It has a token once the slot is held. The slot may belong to any loop.
   void Submit(PendingPtr pending) { arrived_.push_back(std::move(pending)); }
   /// Answers the first requests. REQUIRES: no slot is being changed.
   void Run();
@@ -56,6 +58,8 @@ class Guesser final {
 
   void Forget(SlotId slot);
   void ForgetSomeSilent();
+  std::optional<StepReply> TryGuessAsVisitor(Request* request);
+  bool HasEarlierSteps(const Request& request) const;
   Shadow* ShadowFor(const Request& request);
   StepReply Guess(Request&& request);
   Progress CatchUp(const Request& request, Shadow* shadow);

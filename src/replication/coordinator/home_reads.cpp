@@ -20,9 +20,6 @@ constexpr uint64_t kInstantDistanceMsMax = 1000;
 constexpr uint64_t kPatiencesPerTimeout = 8;
 
 constexpr uint64_t kTicksRemembered = 30;
-// If more tries fail, there are none in any slot.
-constexpr uint64_t kFailuresMin = 32;
-constexpr uint64_t kSuccessesPerFailure = 16;
 
 // Whether the coordinator would do nothing but run the request on its rows.
 bool IsPlainRead(const Request& request) {
@@ -39,8 +36,7 @@ bool AllowsHomeReads(const ShardContext& context, NodeId peer) {
       (view.read_quorum <= 2 && view.write_quorum <= 2 && SlotQuorum::SpansWriteZones(view, {&peer, 1})) ||
       ORRERY_MUTATION("two-homes-are-any-quorum");
   return are_enough && !context.executor->NotesUses() &&
-         (context.feed->WantedKeyEvents() &
-          static_cast<storage::KeyEventClasses>(storage::KeyEventClass::kKeyMiss)) == 0;
+         !storage::Includes(context.feed->WantedKeyEvents(), storage::KeyEventClass::kKeyMiss);
 }
 
 // The rows alone would not do. They are the same before a write and after its removal.
@@ -51,9 +47,9 @@ uint64_t FingerprintOf(const SlotReplica& replica) {
 
 // Whether the coordinator would run the read at its instant.
 bool IsInTime(const ShardOptions& options, uint64_t instant_ms, const ReadGrantMessage& grant) {
-  const uint64_t distance_ms = std::max(instant_ms, grant.wall_ms) - std::min(instant_ms, grant.wall_ms);
   return (instant_ms >= grant.expired_ms || ORRERY_MUTATION("late-reads-run-at-home")) &&
-         distance_ms <= std::min(kInstantDistanceMsMax, options.max_clock_ahead_ms);
+         runtime::Distance(instant_ms, grant.wall_ms) <=
+             std::min(kInstantDistanceMsMax, options.max_clock_ahead_ms);
 }
 
 Status MustBeForwarded() {
@@ -88,9 +84,9 @@ HomeReads::HomeReads(ShardContext* context, Coordinator* coordinator, const Sent
 // ---- asking ----
 
 bool HomeReads::IsWorthTrying(SlotId slot) const {
-  return forwarded_.HasOnlyReads(slot) && failures_ < kFailuresMin + successes_ / kSuccessesPerFailure &&
-         !failed_slots_[slot] && context_.options.home_read_rows_max > 0 &&
-         context_.view->Supports(kHomeReadsLevel) && context_.view->roles.pause == Pause::kNone;
+  return forwarded_.HasOnlyReads(slot) && !failures_.is_spent() && !failed_slots_[slot] &&
+         context_.options.home_read_rows_max > 0 && context_.view->Supports(kHomeReadsLevel) &&
+         context_.view->roles.pause == Pause::kNone;
 }
 
 // Only the coordinator has rows read ahead, and can take breaks.
@@ -105,7 +101,7 @@ bool HomeReads::TryAdd(PendingPtr* pending) {
   if (waiting == nullptr) return false;
   (*pending)->probe_id = next_ask_;
   waiting->reads.push_back(std::move(*pending));
-  ++size_;
+  ++waiting_count_;
   return true;
 }
 
@@ -133,9 +129,9 @@ void HomeReads::SendAsks() {
   if (unsent_.empty()) return;
   for (Ask& ask : unsent_) {
     ask.sent_us = context_.clock->MonotonicUs();
-    context_.outbox->Send(ask.coordinator,
-                          ReadAskMessage{ask.id, static_cast<uint16_t>(context_.options.loop_index),
-                                         static_cast<uint16_t>(context_.options.loop_count), ask.slots});
+    const LoopQuestion question{ask.id, static_cast<uint16_t>(context_.options.loop_index),
+                                static_cast<uint16_t>(context_.options.loop_count)};
+    context_.outbox->Send(ask.coordinator, ReadAskMessage{question, ask.slots});
     sent_.push_back(std::move(ask));
   }
   unsent_.clear();
@@ -197,13 +193,15 @@ void HomeReads::RunGranted(SlotId slot, uint64_t fingerprint, const ReadGrantMes
     if (!status.ok()) {
       ORRERY_MARK("home read is forwarded after all");
       failed_slots_.set(slot);
-      ++failures_;
+      failures_.OnFailure();
       ForwardReadsOf(slot);
       if (status.code() == StatusCode::kCorruption) coordinator_.ReportDamage(slot, status);
       return;
     }
     ORRERY_MARK("read has run at a home");
-    ++successes_;
+    failures_.OnUse();
+    --waiting_count_;
+    ++answered_count_;
     ++context_.stats.home_reads;
   }
   waiting_.Erase(slot);
@@ -241,7 +239,7 @@ void HomeReads::OnExpired(SlotId /*slot*/, std::string_view /*row_key*/, uint64_
 }
 
 PendingQueue HomeReads::TakeAnswered() {
-  for ([[maybe_unused]] const PendingRequest& read : answered_) --size_;
+  answered_count_ = 0;
   return answered_.TakeAll();
 }
 
@@ -250,7 +248,7 @@ PendingQueue HomeReads::TakeAnswered() {
 void HomeReads::ForwardReadsOf(SlotId slot) {
   PendingQueue reads = waiting_.Find(slot)->reads.TakeAll();
   waiting_.Erase(slot);
-  for (; !reads.empty(); --size_) forward_(reads.pop_front());
+  for (; !reads.empty(); --waiting_count_) forward_(reads.pop_front());
 }
 
 void HomeReads::GiveUp(const Ask& ask) {
@@ -268,7 +266,7 @@ void HomeReads::ForwardAll() {
 void HomeReads::OnTick(uint64_t now_us) {
   if (++ticks_ % kTicksRemembered == 0) {
     failed_slots_.reset();
-    failures_ = successes_ = 0;
+    failures_ = {};
     refusing_.clear();
   }
   const uint64_t patience_us = context_.options.request_timeout_us / kPatiencesPerTimeout;

@@ -6,6 +6,7 @@
 #include <set>
 #include <vector>
 
+#include "replication/context/failure_quota.h"
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/coordinator.h"
 #include "replication/coordinator/copy_budget.h"
@@ -40,7 +41,7 @@ class HomeReads final : private storage::ExpiryWitness {
   PendingQueue TakeAnswered();
   void OnTick(uint64_t now_us);
   /// The number of reads that are here.
-  size_t size() const { return size_; }
+  size_t size() const { return waiting_count_ + answered_count_; }
   bool has_work() const { return !unsent_.empty() || !answered_.empty(); }
 
  private:
@@ -74,15 +75,15 @@ class HomeReads final : private storage::ExpiryWitness {
   CopyBudget budget_{&context_};
   SlotMap<Waiting> waiting_;
   PendingQueue answered_;
-  size_t size_ = 0;
+  size_t waiting_count_ = 0;
+  size_t answered_count_ = 0;
   uint64_t next_ask_;
   std::vector<Ask> unsent_;
   std::vector<Ask> sent_;  ///< in order
 
   // A try that fails costs a round trip. These are reset every few seconds.
   std::bitset<kSlotCount> failed_slots_;
-  uint64_t failures_ = 0;
-  uint64_t successes_ = 0;
+  FailureQuota failures_;
   std::set<NodeId> refusing_;
   uint64_t ticks_ = 0;
 };

@@ -90,7 +90,7 @@ void RequestRunner::OnExpired(SlotId slot, std::string_view row_key, uint64_t de
 // Changes the request's instant to the time at which it can run here. Returns false if it must not run.
 bool RequestRunner::SettleInstant(Request* request) const {
   Instant& instant = request->instant;
-  const uint64_t distance_ms = std::max(instant.ms, turn_.wall_ms) - std::min(instant.ms, turn_.wall_ms);
+  const uint64_t distance_ms = runtime::Distance(instant.ms, turn_.wall_ms);
   if (distance_ms > context_.options.max_clock_ahead_ms || ORRERY_MUTATION("instants-ignored")) {
     instant = {};
     return true;

@@ -28,15 +28,14 @@ bool HasSkewedInstant(const ShardContext& context, const Request& request) {
   if (request.instant.ms == 0 || ORRERY_MUTATION("skewed-instants-trusted")) return false;
   const uint64_t theirs_ms = request.instant.entry_clock_ms + context.AgeMs(request);
   const uint64_t ours_ms = context.clock->WallMs();
-  return std::max(theirs_ms, ours_ms) - std::min(theirs_ms, ours_ms) > kInstantSkewMsMax;
+  return runtime::Distance(theirs_ms, ours_ms) > kInstantSkewMsMax;
 }
 
 }  // namespace
 
-Router::Router(ShardContext* context, Coordinator* coordinator, LoopMessenger* messenger)
+Router::Router(ShardContext* context, Coordinator* coordinator)
     : context_(*context),
       coordinator_(*coordinator),
-      messenger_(messenger),
       sent_(context->options.loop_index, Hash64({}, context->self.incarnation)),
       held_replies_(context),
       started_until_us_(context->clock->MonotonicUs() + context->options.start_grace_us),
@@ -59,17 +58,21 @@ void Router::SetOrderAndDeadline(RoutedRequest* sent, uint64_t now_us) {
 // Only the loop that owns a slot can use our copy of it, as the second copy of a write or a read.
 void Router::Route(PendingPtr pending) {
   const SlotId slot = pending->request.slot;
-  if (!context_.Owns(slot))
-    return messenger_->PostRequest(slot % context_.options.loop_count, std::move(pending));
-  if (pending->request.is_guess)
-    return IsSteady() ? coordinator_.Guess(std::move(pending))
-                      : End({std::move(pending)}, {Outcome::kNotHere, ""});
+  if (pending->request.is_guess) return RouteGuess(std::move(pending));
+  if (!context_.Owns(slot)) return context_.messenger->PostRequest(context_.LoopOf(slot), std::move(pending));
   const bool is_steady = IsSteady();
   const bool is_ours = is_steady && first_home_slots_.Contains(slot);
   if (is_steady && !is_ours && home_reads_.TryAdd(&pending)) return;
   if (!ORRERY_MUTATION("writes-overtake-home-reads")) home_reads_.ForwardWaiting(slot);
   // The coordinator refuses a request that is too old, so the short way need not read the clock.
   is_ours ? RunHere(std::move(pending)) : Dispatch({std::move(pending)});
+}
+
+// A slot that misses one guess gets no more. So guesses go on even while real steps wait.
+void Router::RouteGuess(PendingPtr guess) {
+  if (disk_error_ || (ORRERY_MUTATION("guesses-need-a-steady-node") && !IsSteady()))
+    return End({std::move(guess)}, {Outcome::kNotHere, ""});
+  coordinator_.guesser().Submit(std::move(guess));
 }
 
 bool Router::IsSteady() const {

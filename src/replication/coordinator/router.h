@@ -22,16 +22,6 @@
 
 namespace orrery::replication {
 
-/// Sends work to the other loops of this node. The server implements it with one mailbox per loop.
-class LoopMessenger {
- public:
-  virtual ~LoopMessenger() = default;
-  /// Hands a request to the loop that owns its slot, by the end of this turn.
-  virtual void PostRequest(size_t loop, PendingPtr pending) = 0;
-  /// Hands a peer's message to the loop that it concerns. Messages of one peer to one loop keep their order.
-  virtual void PostMessage(size_t loop, NodeId from, Message message) = 0;
-};
-
 /// Takes requests to their coordinators. It also relays requests from nodes that mistook us for the
 /// coordinator. Owned by the Shard; used on its loop.
 ///
@@ -47,7 +37,7 @@ class LoopMessenger {
 /// While a slot's coordinator may change, our own requests for it wait, too (Roles::pause).
 class Router final : public RequestRouter {
  public:
-  Router(ShardContext* context, Coordinator* coordinator, LoopMessenger* messenger);
+  Router(ShardContext* context, Coordinator* coordinator);
 
   void Route(PendingPtr pending) override;
   /// Whether nothing about this node makes requests wait or fail.
@@ -99,6 +89,7 @@ class Router final : public RequestRouter {
     uint64_t until_us = 0;
   };
 
+  void RouteGuess(PendingPtr guess);
   void RunHere(PendingPtr pending);
   void Dispatch(RoutedRequest&& sent);
   void DispatchAfterFailure(RoutedRequest&& sent);
@@ -127,7 +118,6 @@ class Router final : public RequestRouter {
 
   ShardContext& context_;
   Coordinator& coordinator_;
-  LoopMessenger* messenger_;  ///< null if there is only one loop
   SentRequests sent_;
   uint64_t first_overdue_us_ = UINT64_MAX;  ///< none of them is overdue before then
   uint64_t last_order_ = 0;

@@ -34,7 +34,7 @@ void TurnProbes::Send(uint16_t loop, uint16_t loops, uint64_t now_us, Outbox* ou
       continue;
     }
     peer.is_wanted = false;
-    outbox->Send(peer.id, TurnProbeMessage{++last_id_, loop, loops});
+    outbox->Send(peer.id, TurnProbeMessage{{++last_id_, loop, loops}});
     if (!peer.joining.empty()) peer.asked.push_back({last_id_, now_us, std::exchange(peer.joining, {})});
   }
 }

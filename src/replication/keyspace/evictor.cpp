@@ -41,9 +41,7 @@ uint64_t CostOf(const Victim& victim) {
 }  // namespace
 
 Evictor::Evictor(ShardContext* context, const Parts& parts)
-    : context_(*context),
-      parts_(parts),
-      meter_(context, parts.fill != nullptr ? parts.fill : &lone_fill_, parts.messenger) {}
+    : context_(*context), parts_(parts), meter_(context, parts.fill != nullptr ? parts.fill : &lone_fill_) {}
 
 // ---- what the homes ask for ----
 

@@ -28,7 +28,6 @@ class Evictor {
     Coordinator* coordinator = nullptr;
     VictimSource* victims = nullptr;  ///< null: nothing is ever evicted
     NodeFill* fill = nullptr;         ///< may be null if there is only one loop
-    LoopMessenger* messenger = nullptr;
   };
 
   Evictor(ShardContext* context, const Parts& parts);

@@ -140,7 +140,7 @@ void FillMeter::Report(FillMessage fill) {
   }
   // Our other loops read the node's figures themselves, but they may be asleep.
   for (size_t loop = 0; loop < context_.options.loop_count; ++loop) {
-    if (loop != context_.options.loop_index) messenger_->PostMessage(loop, context_.self.node, fill);
+    if (loop != context_.options.loop_index) context_.messenger->PostMessage(loop, context_.self.node, fill);
   }
 }
 

@@ -14,8 +14,7 @@ namespace orrery::replication {
 /// loop.
 class FillMeter {
  public:
-  FillMeter(ShardContext* context, NodeFill* node, LoopMessenger* messenger)
-      : context_(*context), node_(*node), messenger_(messenger) {}
+  FillMeter(ShardContext* context, NodeFill* node) : context_(*context), node_(*node) {}
 
   /// Starts or stops counting bytes.
   void Configure(const EvictionSettings& settings);
@@ -49,7 +48,6 @@ class FillMeter {
 
   ShardContext& context_;
   NodeFill& node_;
-  LoopMessenger* messenger_;
   Share added_;                ///< to the node's figures
   uint64_t count_budget_ = 0;  ///< the bytes that CountOn may still read in this tick
 

@@ -95,8 +95,8 @@ void SurveyTally::Judge(SlotId slot, const ShardContext& context, const SurveyQu
 // ---- asking ----
 
 KeySurveyor::KeySurveyor(ShardContext* context, const CatchUp* catch_up, const HintService* hints,
-                         storage::RowObserver* observer, LoopMessenger* messenger)
-    : context_(*context), catch_up_(*catch_up), hints_(*hints), observer_(observer), messenger_(messenger) {}
+                         storage::RowObserver* observer)
+    : context_(*context), catch_up_(*catch_up), hints_(*hints), observer_(observer) {}
 
 void KeySurveyor::Ask(const SurveyQuery& query, Done done) {
   const auto same =
@@ -124,7 +124,8 @@ void KeySurveyor::Begin(const SurveyQuery& query, std::vector<Done> askers) {
   surveys_.emplace(id, std::move(survey));
   questions_.push_back({context_.self.node, message});
   for (size_t loop = 0; loop < context_.options.loop_count; ++loop) {
-    if (loop != context_.options.loop_index) messenger_->PostMessage(loop, context_.self.node, message);
+    if (loop != context_.options.loop_index)
+      context_.messenger->PostMessage(loop, context_.self.node, message);
   }
 }
 
@@ -232,7 +233,7 @@ void KeySurveyor::Reply(NodeId to, SurveyReplyMessage reply) {
   if (to != context_.self.node) return context_.outbox->SendDurable(to, reply);
   const size_t loop = LoopOfSurvey(reply.survey_id);
   if (loop == context_.options.loop_index) return OnReply(to, reply);
-  messenger_->PostMessage(loop, to, std::move(reply));
+  context_.messenger->PostMessage(loop, to, std::move(reply));
 }
 
 SurveyReplyMessage KeySurveyor::Describe(const SurveyMessage& question) const {

@@ -52,7 +52,7 @@ class KeySurveyor {
 
   /// observer: counts the keys. If it is nullptr or cannot count, all slots with rows remain in doubt.
   KeySurveyor(ShardContext* context, const CatchUp* catch_up, const HintService* hints,
-              storage::RowObserver* observer, LoopMessenger* messenger);
+              storage::RowObserver* observer);
 
   /// Calls done once, on this loop and after Ask has returned: when all nodes have answered, or after
   /// kPatienceUs. If the same survey is under way, its answers may be too old. All who ask meanwhile share
@@ -110,7 +110,6 @@ class KeySurveyor {
   const CatchUp& catch_up_;
   const HintService& hints_;
   storage::RowObserver* observer_;
-  LoopMessenger* messenger_;
   uint64_t next_id_ = 1;
   std::map<uint64_t, Survey> surveys_;
   std::vector<Question> questions_;                         ///< that arrived in this turn

@@ -199,12 +199,12 @@ void Read(Decoder* in, ProbeReplyMessage* m) {
   if (!m->equal) m->clock = SlotClock::Decode(in);
 }
 
-void Body(const TurnProbeMessage& m, Encoder* out) {
+void Body(const LoopQuestion& m, Encoder* out) {
   out->PutVarint(m.id);
   out->PutU16(m.loop);
   out->PutU16(m.loops);
 }
-void Read(Decoder* in, TurnProbeMessage* m) {
+void Read(Decoder* in, LoopQuestion* m) {
   m->id = in->GetVarint();
   m->loop = in->GetU16();
   m->loops = in->GetU16();
@@ -224,17 +224,12 @@ void Read(Decoder* in, TurnProbeReplyMessage* m) {
 }
 
 void Body(const ReadAskMessage& m, Encoder* out) {
-  out->PutVarint(m.id);
-  out->PutU16(m.loop);
-  out->PutU16(m.loops);
+  Body(static_cast<const LoopQuestion&>(m), out);
   out->PutVarint(m.slots.size());
   for (const SlotId slot : m.slots) out->PutU16(slot);
 }
 void Read(Decoder* in, ReadAskMessage* m) {
-  m->id = in->GetVarint();
-  m->loop = in->GetU16();
-  m->loops = in->GetU16();
-  if (m->loop >= m->loops) in->Fail();
+  Read(in, static_cast<LoopQuestion*>(m));
   m->slots.resize(in->GetCount(sizeof(SlotId)));
   for (SlotId& slot : m->slots) slot = ReadSlot(in);
 }

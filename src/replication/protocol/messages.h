@@ -125,13 +125,17 @@ struct ProbeReplyMessage {
   causality::SlotClock clock;  ///< what we have committed; for a fallback, what its hints cover
 };
 
-/// "Has anything but my own events changed the slots whose first home I am?" One question serves all quorum
-/// reads in a turn of the asking loop. A receiver with a different number of loops does not answer.
-struct TurnProbeMessage {
-  static constexpr uint8_t kType = 28;
+/// The head of a question to the loop that has the same slots as the asker.
+struct LoopQuestion {
   uint64_t id = 0;  ///< ascending for each asking loop
   uint16_t loop = 0;
   uint16_t loops = 1;  ///< the number of the asker's loops
+};
+
+/// "Has anything but my own events changed the slots whose first home I am?" One question serves all quorum
+/// reads in a turn of the asking loop. A receiver with a different number of loops does not answer.
+struct TurnProbeMessage : LoopQuestion {
+  static constexpr uint8_t kType = 28;
 };
 
 /// The answer. If the count is still the same as before, nothing has changed.
@@ -144,11 +148,8 @@ struct TurnProbeReplyMessage {
 
 /// "In which state would you read these slots now?" One question serves all home reads in a turn of the
 /// asking loop.
-struct ReadAskMessage {
+struct ReadAskMessage : LoopQuestion {
   static constexpr uint8_t kType = 49;
-  uint64_t id = 0;  ///< ascending for each asking loop
-  uint16_t loop = 0;
-  uint16_t loops = 1;  ///< the number of the asker's loops
   std::vector<SlotId> slots;
 };
 

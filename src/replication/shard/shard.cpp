@@ -28,6 +28,7 @@ ShardContext MakeContext(const ShardOptions& options, const Shard::Parts& parts,
   context.work = WorkMeter(parts.sign_of_life, parts.run_step);
   context.room = WriteRoom(parts.fill, options.small_write_bytes);
   context.pace.SetTarget(options.transfer_latency_target_us);
+  context.messenger = parts.messenger;
   context.self = self;
   context.view = std::move(view);
   return context;
@@ -76,19 +77,18 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
       catch_up_(&context_, this),
       hints_(&context_, hint_store_.get()),
       coordinator_(&context_, &catch_up_, &hints_),
-      router_(&context_, &coordinator_, parts.messenger),
+      router_(&context_, &coordinator_),
       transactions_(&context_, &router_, &coordinator_),
       recovery_(&context_, &records_, &router_),
       expiry_(&context_, &coordinator_, &deadlines_),
-      evictor_(&context_, {&catch_up_, &coordinator_, parts.victims, parts.fill, parts.messenger}),
-      survey_(&context_, &catch_up_, &hints_, parts.observer, parts.messenger),
+      evictor_(&context_, {&catch_up_, &coordinator_, parts.victims, parts.fill}),
+      survey_(&context_, &catch_up_, &hints_, parts.observer),
       copies_(&context_, &hints_),
       pruner_(&context_, &hints_, &coordinator_),
-      ownership_sync_(&context_, parts.messenger, std::bind_front(&SlotSyncer::SyncLog, &syncer_)),
+      ownership_sync_(&context_, std::bind_front(&SlotSyncer::SyncLog, &syncer_)),
       transfer_target_(&context_, &catch_up_, &hints_, &ownership_sync_),
       transfer_source_(&context_, &catch_up_, &coordinator_, &ownership_sync_),
       syncer_(&context_, std::bind_front(&Shard::OnSyncFailed, this)),
-      messenger_(parts.messenger),
       on_gossip_(parts.on_gossip),
       on_paused_(parts.on_paused),
       ticked_us_(parts.clock->MonotonicUs()) {

@@ -113,23 +113,21 @@ void Shard::DeliverAhead(NodeId from, size_t count) {
 
 size_t Shard::LoopOf(const Message& message) const {
   if (context_.options.loop_count == 1) return context_.options.loop_index;
-  if (const auto slot = SlotOfMessage(message)) return *slot % context_.options.loop_count;
+  if (const auto slot = SlotOfMessage(message)) return context_.LoopOf(*slot);
   if (const auto* reply = std::get_if<ForwardReplyMessage>(&message)) {
     return Router::LoopOfRequest(reply->request_id) % context_.options.loop_count;
   }
   if (const auto* reply = std::get_if<SurveyReplyMessage>(&message)) {
     return KeySurveyor::LoopOfSurvey(reply->survey_id) % context_.options.loop_count;
   }
-  if (const auto* probe = std::get_if<TurnProbeMessage>(&message)) {
-    // If the numbers of loops differ, none of our loops has the same slots as the asker, and the probe gets
-    // no answer.
-    return probe->loops == context_.options.loop_count ? probe->loop : context_.options.loop_index;
-  }
+  const LoopQuestion* question = std::get_if<TurnProbeMessage>(&message);
+  if (question == nullptr) question = std::get_if<ReadAskMessage>(&message);
+  // If the numbers of loops differ, none of our loops has the same slots as the asker.
+  if (question != nullptr)
+    return question->loops == context_.options.loop_count ? question->loop : context_.options.loop_index;
   if (const auto* reply = std::get_if<TurnProbeReplyMessage>(&message)) {
     return reply->loop % context_.options.loop_count;
   }
-  if (const auto* ask = std::get_if<ReadAskMessage>(&message))
-    return ask->loops == context_.options.loop_count ? ask->loop : context_.options.loop_index;
   if (const auto* grant = std::get_if<ReadGrantMessage>(&message))
     return grant->loop % context_.options.loop_count;
   if (const auto* ack = std::get_if<PieceAckMessage>(&message))
@@ -155,7 +153,7 @@ void Shard::DeliverParts(NodeId from, const M& message) {
     if (loop == context_.options.loop_index) {
       Handle(from, part);
     } else {
-      messenger_->PostMessage(loop, from, std::move(part));
+      context_.messenger->PostMessage(loop, from, std::move(part));
     }
   }
 }
@@ -171,12 +169,12 @@ void Shard::Deliver(NodeId from, Message* message) {
   if (IsForEveryLoop(*message)) return DeliverToEveryLoop(from, message);
   const size_t loop = LoopOf(*message);
   if (loop == context_.options.loop_index) return Handle(from, *message);
-  messenger_->PostMessage(loop, from, std::move(*message));
+  context_.messenger->PostMessage(loop, from, std::move(*message));
 }
 
 void Shard::DeliverToEveryLoop(NodeId from, Message* message) {
   for (size_t loop = 0; loop < context_.options.loop_count; ++loop) {
-    if (loop != context_.options.loop_index) messenger_->PostMessage(loop, from, *message);
+    if (loop != context_.options.loop_index) context_.messenger->PostMessage(loop, from, *message);
   }
   Handle(from, *message);
 }

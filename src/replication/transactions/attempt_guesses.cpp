@@ -20,9 +20,11 @@ size_t AttemptLeader::BundleSize() const {
   return std::min<size_t>(requests_ / options_.calls_per_bundled_step, kBundleMax);
 }
 
-GuessPolicy::Trust AttemptLeader::TrustIn(const Request& request) const {
-  const bool may_guess = takes_guesses_ && RequestBytes(request) <= Guesser::kBytesMax;
-  return may_guess ? options_.guesses->TrustIn(request.slot, BundleSize() > 1) : GuessPolicy::Trust::kNever;
+GuessPolicy::Trust AttemptLeader::TrustIn(const Request& request, const Held& held) const {
+  const bool may_guess = takes_guesses_ && RequestBytes(request) <= Guesser::kBytesMax &&
+                         (held.gets_guesses || ORRERY_MUTATION("lost-shadows-are-asked-again"));
+  if (!may_guess) return GuessPolicy::Trust::kNever;
+  return options_.guesses->TrustIn(request.slot, options_.is_urgent || BundleSize() > 1);
 }
 
 // While a guess would come too early, our copy runs the command after the real reply, to be ready for the
@@ -49,8 +51,13 @@ void AttemptLeader::SendWithGuess(PendingPtr command, const Held& held, GuessPol
 }
 
 void AttemptLeader::OnGuess(Race* race, Response&& response) {
-  if (phase_ != Phase::kRunning || finish_ != nullptr || !race->command) return;
+  if (phase_ != Phase::kRunning || finish_ != nullptr) return;
   const auto guess = TakeStepReply(&response);
+  if (guess && guess->verdict == StepReply::Verdict::kLost) {
+    ORRERY_MARK("slot gets no more guesses");
+    held_.at(race->slot).gets_guesses = false;
+  }
+  if (!race->command) return;
   if (!guess || !guess->ok() || unproven_ >= kUnprovenMax) return SendBundle();
   ++unproven_;
   race->guess = *guess;

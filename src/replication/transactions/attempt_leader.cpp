@@ -150,8 +150,9 @@ void AttemptLeader::SendCommand(Step::Kind kind, Held* held, PendingPtr command)
   request.instant = instant_;
   ++held->steps;
   ++held->commands;
-  const GuessPolicy::Trust trust = TrustIn(request);
+  const GuessPolicy::Trust trust = TrustIn(request, *held);
   if (trust != GuessPolicy::Trust::kNever) return SendWithGuess(std::move(command), *held, trust, writes);
+  held->gets_guesses = false;
   Send(std::move(request), [this, command = std::move(command)](StepReply&& reply) mutable {
     Answer(std::move(command), std::move(reply.body));
   });

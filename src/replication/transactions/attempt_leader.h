@@ -33,6 +33,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     uint64_t lead_ms = 0;                  ///< how far the instant is ahead of that clock
     bool is_strict = true;                 ///< see Instant
     const GuessPolicy* guesses = nullptr;  ///< null: the body gets only real replies
+    bool is_urgent = false;                ///< see GuessPolicy; a long attempt becomes urgent
     size_t calls_per_bundled_step = 1;     ///< see ShardOptions
     size_t part_bytes_at_once = SIZE_MAX;  ///< likewise
     uint64_t room_bytes = UINT64_MAX;      ///< see WriteRoom
@@ -93,6 +94,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     size_t bytes = 0;              ///< of its changes
     bool changed = false;
     bool is_guessed_to_change = false;
+    bool gets_guesses = true;  ///< false: our copy has missed a command
     bool was_missed_by_release = false;
     std::string part;  ///< set once prepared
     std::optional<PendingParts::Entry> pending_part;
@@ -137,7 +139,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   void Answer(PendingPtr command, std::string reply);
   // attempt_guesses.cpp
   size_t BundleSize() const;
-  GuessPolicy::Trust TrustIn(const Request& request) const;
+  GuessPolicy::Trust TrustIn(const Request& request, const Held& held) const;
   void SendWithGuess(PendingPtr command, const Held& held, GuessPolicy::Trust trust, bool writes);
   void OnGuess(Race* race, Response&& response);
   void OnRealReply(Race* race, StepReply&& reply);

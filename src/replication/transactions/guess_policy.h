@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "replication/context/failure_quota.h"
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/preference_list.h"
 
@@ -22,37 +23,35 @@ class GuessPolicy {
 
   explicit GuessPolicy(const ShardContext* context) : context_(*context), trust_(kSlotCount) {}
 
-  /// is_bundled: the real step may wait for later ones.
-  Trust TrustIn(SlotId slot, bool is_bundled) const {
-    const bool is_ours = CoordinatorInReach(context_, slot) == context_.self.node;
-    // The real reply of this loop takes a turn, and a probe if there are other homes.
-    const bool saves_a_trip =
-        context_.InService(slot) &&
-        (!is_ours || ((is_bundled || context_.Owns(slot)) && context_.Homes(slot).size() > 1));
-    return saves_a_trip && wrong_ < kWrongMin + transactions_ / kTransactionsPerWrong ? trust_[slot]
-                                                                                      : Trust::kNever;
+  /// A guess doubles the work of a call. is_urgent: that is worth it even for a small gain in time.
+  Trust TrustIn(SlotId slot, bool is_urgent) const {
+    return context_.InService(slot) && SavesTime(slot, is_urgent) && !wrong_.is_spent() ? trust_[slot]
+                                                                                        : Trust::kNever;
   }
-  void OnTransaction() { ++transactions_; }
+  void OnTransaction() { wrong_.OnUse(); }
   void OnWrongGuess(SlotId slot) {
-    ++wrong_;
+    wrong_.OnFailure();
     trust_[slot] = trust_[slot] == Trust::kAtOnce ? Trust::kOnceHeld : Trust::kNever;
   }
   void Tick() {
     if (++ticks_ % kTicksRemembered != 0) return;
-    if (wrong_ > 0) std::ranges::fill(trust_, Trust::kAtOnce);
-    wrong_ = transactions_ = 0;
+    if (wrong_.has_failures()) std::ranges::fill(trust_, Trust::kAtOnce);
+    wrong_ = {};
   }
 
  private:
   static constexpr uint64_t kTicksRemembered = 100;
-  // If more guesses are wrong, no slot gets any.
-  static constexpr uint64_t kWrongMin = 32;
-  static constexpr uint64_t kTransactionsPerWrong = 16;
+
+  // A real reply of this node takes a turn, a probe if there are other homes, and perhaps another loop.
+  bool SavesTime(SlotId slot, bool is_urgent) const {
+    if (CoordinatorInReach(context_, slot) != context_.self.node) return true;
+    if (context_.Homes(slot).size() > 1) return is_urgent || context_.Owns(slot);
+    return is_urgent && context_.options.loop_count > 1;
+  }
 
   const ShardContext& context_;
   std::vector<Trust> trust_;  ///< by slot
-  uint64_t transactions_ = 0;
-  uint64_t wrong_ = 0;
+  FailureQuota wrong_;
   uint64_t ticks_ = 0;
 };
 

@@ -19,6 +19,8 @@ constexpr uint64_t kStuckTicksMin = 3;
 // Keys may expire faster than a long script runs, but the script must end.
 constexpr int kLateAttemptsMax = 4;
 constexpr int kWrongGuessesMax = 2;
+// With more transactions, the loops have other work while one waits.
+constexpr size_t kUrgentTransactionsMax = 4;
 // A script may never end, and never count as busy.
 constexpr uint64_t kWorkTicksMax = 60'000 / kTickMs;
 
@@ -73,6 +75,8 @@ void TransactionRunner::RunWithHolds(WaitingTransaction transaction) {
   running.options = {
       {id, 0}, transaction.session, kLeaseMs, context_.options.event_bytes_max, context_.clock};
   if (context_.options.takes_guesses) running.options.guesses = &guesses_;
+  running.options.is_urgent = transaction.member_width || running_.size() <= kUrgentTransactionsMax ||
+                              ORRERY_MUTATION("crowds-of-scripts-are-urgent");
   running.options.calls_per_bundled_step = context_.options.calls_per_bundled_step;
   running.options.part_bytes_at_once = context_.options.part_bytes_at_once;
   running.options.room_bytes = context_.room.ForTransaction();

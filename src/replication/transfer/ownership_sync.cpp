@@ -125,7 +125,8 @@ std::vector<SlotId> OwnershipSync::AfterCommit() {
   const OwnershipMessage message{std::exchange(enacted_, {})};
   for (const NodeId peer : context_.linked) context_.outbox->SendDurable(peer, message);
   for (size_t loop = 0; loop < context_.options.loop_count; ++loop) {
-    if (loop != context_.options.loop_index) messenger_->PostMessage(loop, context_.self.node, message);
+    if (loop != context_.options.loop_index)
+      context_.messenger->PostMessage(loop, context_.self.node, message);
   }
   return changed;
 }
@@ -151,7 +152,7 @@ void OwnershipSync::OnCompared(NodeId with) {
   for (const auto& [peer, question] : std::exchange(unanswered_, {})) OnDigests(peer, question);
   for (size_t loop = 0; loop < context_.options.loop_count; ++loop) {
     if (loop == context_.options.loop_index) continue;
-    messenger_->PostMessage(loop, with, OwnershipDigestsMessage{true, context_.placements.digests()});
+    context_.messenger->PostMessage(loop, with, OwnershipDigestsMessage{true, context_.placements.digests()});
   }
 }
 

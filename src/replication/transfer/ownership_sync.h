@@ -19,9 +19,7 @@ class OwnershipSync {
   /// Makes all commits so far durable, without blocking the loop.
   using Sync = std::function<void(std::function<void(const Status&)> done)>;
 
-  /// messenger: null if there is only one loop.
-  OwnershipSync(ShardContext* context, LoopMessenger* messenger, Sync sync)
-      : context_(*context), messenger_(messenger), sync_(std::move(sync)) {}
+  OwnershipSync(ShardContext* context, Sync sync) : context_(*context), sync_(std::move(sync)) {}
 
   /// Loads the stored records. Call this before the first turn.
   [[nodiscard]] Status Load();
@@ -70,7 +68,6 @@ class OwnershipSync {
   bool Merge(const PlacementRecord& record);
 
   ShardContext& context_;
-  LoopMessenger* messenger_;
   const Sync sync_;
   std::map<SlotId, Prepared> prepared_;
   bool needs_sync_ = false;

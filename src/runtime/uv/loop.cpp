@@ -1,5 +1,6 @@
 #include "orrery/runtime/uv/loop.h"
 
+#include <poll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -21,10 +22,6 @@ UvLoop::Impl& ImplOf(void* data) {
 
 /// If flushing causes new activity, the end of a turn is repeated, up to this many passes.
 constexpr int kEndPassesMax = 4;
-
-/// About what it costs to sleep and be woken in a virtual machine.
-constexpr uint64_t kPollUsMax = 50;
-constexpr int kPollsSkippedMax = 31;
 
 /// The loop whose Run() this thread is in, if any.
 thread_local const UvLoop* running_loop = nullptr;
@@ -53,8 +50,9 @@ UvLoop::Impl::Impl(UvLoop& loop) : owner(loop), wake_fd(eventfd(0, EFD_CLOEXEC |
   wake.data = own_wake.data = timer.data = before_poll.data = this;
   // A turn ends just before the loop sleeps, so that it includes the timers.
   const auto end_turn = [](uv_prepare_t* handle) {
-    ImplOf(handle->data).EndTurn();
-    ImplOf(handle->data).PollForExpectedTask();
+    Impl& impl = ImplOf(handle->data);
+    impl.EndTurn();
+    if (impl.door.ExpectsVisitors()) impl.SleepWithOpenDoor();
   };
   ORRERY_CHECK(uv_prepare_start(&before_poll, end_turn) == 0);
 }
@@ -104,27 +102,23 @@ void UvLoop::Impl::Interrupt() const {
 void UvLoop::Impl::Wake() {
   if (running_loop == &owner) {
     has_own_tasks = true;
-  } else if (!is_polling.load()) {
+  } else {
     Interrupt();
   }
 }
 
-// A thread that posts while is_polling is set does not wake the loop, so the last look comes after that.
-// The loop does not yield meanwhile: a compaction would then keep the core for milliseconds.
-void UvLoop::Impl::PollForExpectedTask() {
-  if (!to_flush.empty() || !std::exchange(expects_task, false)) return;
-  if (polls_to_skip > 0) {
-    --polls_to_skip;
-    return;
+// libuv has no hook between its sleep and the first callback. So the loop sleeps here, which costs one more
+// system call, and libuv then finds its events at once.
+void UvLoop::Impl::SleepWithOpenDoor() {
+  const int timeout_ms = uv_backend_timeout(&uv);
+  if (timeout_ms == 0) {
+    // libuv has work, or must first tell the kernel what to watch. It must not fall asleep after that.
+    has_own_tasks = true;
+    return ScheduleOwnTasks();
   }
-  is_polling.store(true);
-  const uint64_t end_us = owner.MonotonicUs() + kPollUsMax;
-  while (tasks.empty() && owner.MonotonicUs() < end_us) continue;
-  is_polling.store(false);
-  has_own_tasks = !tasks.empty();
-  // If nothing has come, the other thread may be waiting for this very core.
-  polls_to_skip = poll_backoff = has_own_tasks ? 0 : std::min(2 * poll_backoff + 1, kPollsSkippedMax);
-  ScheduleOwnTasks();
+  pollfd events{.fd = uv_backend_fd(&uv), .events = POLLIN, .revents = 0};
+  door.OpenDuring([&] { poll(&events, 1, timeout_ms); });
+  uv_update_time(&uv);
 }
 
 void UvLoop::Impl::ScheduleOwnTasks() {
@@ -259,8 +253,8 @@ void UvLoop::Post(std::function<void()> task) {
   if (impl_->tasks.Push(std::move(task))) impl_->Wake();
 }
 
-void UvLoop::ExpectTask() {
-  impl_->expects_task = true;
+void UvLoop::TryVisit(absl::FunctionRef<void()> visit) {
+  impl_->door.TryVisit(visit);
 }
 
 TurnEndId UvLoop::OnTurnEnd(std::function<void()> callback) {

@@ -13,6 +13,7 @@
 #include "runtime/task_queue.h"
 #include "runtime/timer_heap.h"
 #include "runtime/uv/chunk_pool.h"
+#include "runtime/uv/visitor_door.h"
 
 namespace orrery::runtime {
 
@@ -32,7 +33,7 @@ class Flushable {
 };
 
 /// The parts of a loop that the sources in runtime/uv share. Used on the loop's thread only, except for
-/// tasks, is_polling, stop and wake_fd.
+/// tasks, door, stop and wake_fd.
 struct UvLoop::Impl {
   explicit Impl(UvLoop& loop);
   ~Impl();
@@ -47,7 +48,7 @@ struct UvLoop::Impl {
   void Wake();
   /// The same, with a system call even on the loop's own thread.
   void Interrupt() const;
-  void PollForExpectedTask();
+  void SleepWithOpenDoor();
   void ScheduleOwnTasks();
   void RunTasks();
   void RunDueTimers();
@@ -73,10 +74,7 @@ struct UvLoop::Impl {
 
   TaskQueue tasks;
   bool has_own_tasks = false;  ///< the loop's own thread has posted some in this turn
-  bool expects_task = false;
-  int polls_to_skip = 0;
-  int poll_backoff = 0;  ///< how many were skipped after the last poll
-  std::atomic<bool> is_polling{false};
+  VisitorDoor door;
   std::atomic<bool> stop{false};
   TimerHeap timers;
   uint64_t armed_ms = 0;  ///< the deadline for which `timer` is set, or 0

@@ -41,14 +41,20 @@ void LongSteps::RunAttended(size_t bytes, const std::function<void()>& step) {
   // the hang. A commit may be waiting for that of another loop.
   const uint64_t begun_us = clock.MonotonicUs();
   const uint64_t idle_us_max = kStepUsMax + replication::ShardContext::TransportUs(bytes);
-  is_attended_ = true;
+  is_step_silent_ = true;
   shared_.machine->RunAttended(loop_, step, kSignEveryUs, [&](bool is_computing) {
     const uint64_t now_us = clock.MonotonicUs();
     if (is_computing) shared_.computed_us.store(now_us, std::memory_order_relaxed);
     const uint64_t idle_since_us = std::max(begun_us, shared_.computed_us.load(std::memory_order_relaxed));
     if (now_us < idle_since_us + idle_us_max) SignOfLife();
   });
-  is_attended_ = false;
+  is_step_silent_ = false;
+}
+
+void LongSteps::RunVisit(absl::FunctionRef<void()> step) {
+  is_step_silent_ = true;
+  step();
+  is_step_silent_ = false;
 }
 
 void LongSteps::SignOfLife() {
@@ -58,7 +64,7 @@ void LongSteps::SignOfLife() {
 
 // A short command or event may pass millions of rows.
 void LongSteps::OnScanProgress() {
-  if (!is_attended_) SignOfLife();
+  if (!is_step_silent_) SignOfLife();
 }
 
 }  // namespace orrery::server

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <functional>
 
@@ -19,6 +21,8 @@ class LongSteps {
   /// Runs a step that handles this many bytes, and returns when it is done. During a long one, another
   /// thread gives signs of life.
   void Run(size_t bytes, const std::function<void()>& step);
+  /// Runs a short step for another loop, on that loop's thread. It gives no sign of life.
+  void RunVisit(absl::FunctionRef<void()> step);
   /// Call it from time to time during a long turn.
   void SignOfLife();
   /// The store has passed some thousand rows.
@@ -34,7 +38,7 @@ class LongSteps {
   const size_t loop_;
   const std::function<void()> sign_of_life_;
   LoopPulse pulse_;
-  bool is_attended_ = false;
+  bool is_step_silent_ = false;  ///< the running step must not use the links
 };
 
 }  // namespace orrery::server

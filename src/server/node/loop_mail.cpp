@@ -22,12 +22,6 @@ void Unpack(std::vector<replication::PendingPtr>* all, const Take& take) {
 
 }  // namespace
 
-// A guess is answered at once, and its script then makes the next call.
-void LoopMail::Add(replication::PendingPtr pending, std::vector<replication::PendingPtr>* list) {
-  if (pending->request.is_guess) sender_.loop().ExpectTask();
-  list->push_back(std::move(pending));
-}
-
 void LoopMail::Send() {
   if (parcel_.requests.empty() && parcel_.responses.empty()) return;
   if (!parcel_.responses.empty()) sender_.board().Publish();

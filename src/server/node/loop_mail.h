@@ -14,7 +14,7 @@ class LoopMail final : private replication::ResponseCarrier {
  public:
   LoopMail(NodeLoop* sender, size_t receiver) : sender_(*sender), receiver_(receiver) {}
 
-  void AddRequest(replication::PendingPtr pending) { Add(std::move(pending), &parcel_.requests); }
+  void AddRequest(replication::PendingPtr pending) { parcel_.requests.push_back(std::move(pending)); }
   /// Sends all that has been added.
   void Send();
 
@@ -24,8 +24,9 @@ class LoopMail final : private replication::ResponseCarrier {
     std::vector<replication::PendingPtr> responses;
   };
 
-  void CarryBack(replication::PendingPtr pending) override { Add(std::move(pending), &parcel_.responses); }
-  void Add(replication::PendingPtr pending, std::vector<replication::PendingPtr>* list);
+  void CarryBack(replication::PendingPtr pending) override {
+    parcel_.responses.push_back(std::move(pending));
+  }
   /// Takes a parcel from the loop that this object sends to.
   void Receive(Parcel* parcel);
 

@@ -223,6 +223,13 @@ void NodeLoop::PostRequest(size_t to, replication::PendingPtr pending) {
   mail_[to].AddRequest(std::move(pending));
 }
 
+void NodeLoop::TryVisit(size_t loop, absl::FunctionRef<void(replication::Guesser*)> visit) {
+  NodeLoop& host = *shared_.loops[loop];
+  host.loop().TryVisit([&] {
+    if (host.opened()) host.long_steps_.RunVisit([&] { host.shard_->AdmitVisitor(visit); });
+  });
+}
+
 void NodeLoop::SendMail() {
   for (LoopMail& mail : mail_) mail.Send();
 }
@@ -238,7 +245,8 @@ void NodeLoop::PostMessage(size_t to, NodeId from, replication::Message message)
 // ---- turns and failures ----
 
 void NodeLoop::EndTurn() {
-  SendMail();  // the other loops can start
+  shard_->AnswerGuesses();  // before the mail wakes the loops that they visit
+  SendMail();               // the other loops can start
   if (!shard_->failed()) store_->DoChores();
   shard_->EndTurn();
   board_.Publish();

@@ -86,6 +86,7 @@ class NodeLoop final : private runtime::PeerEvents, private replication::LoopMes
 
   // replication::LoopMessenger
   void PostRequest(size_t loop, replication::PendingPtr pending) override;
+  void TryVisit(size_t loop, absl::FunctionRef<void(replication::Guesser*)> visit) override;
   void PostMessage(size_t loop, NodeId from, replication::Message message) override;
 
   runtime::PeerTransportHooks LinkHooks();

@@ -38,6 +38,7 @@ Options Scenario::Sizes() {
   options.clients = 0;
   options.slots = 1;
   options.batching = 0;
+  options.visits = 1;
   options.shard.request_timeout_us = 1'000'000;
   options.shard.anti_entropy_interval_us = 2'000'000;
   options.shard.home_read_rows_max = 0;

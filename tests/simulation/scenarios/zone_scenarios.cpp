@@ -39,6 +39,26 @@ class ZoneScenario : public testing::Test, protected Scenario {
   size_t near_ = 0, neighbour_ = 0, far_ = 0;
 };
 
+class ZoneReadScenario : public ZoneScenario {
+ protected:
+  static Options WithZonesAndHomeReads() {
+    Options options = InZones(4, 2);
+    options.shard.home_read_rows_max = WithHomeReads().shard.home_read_rows_max;
+    return options;
+  }
+
+  ZoneReadScenario() : ZoneScenario(WithZonesAndHomeReads()) {}
+};
+
+// Two equal copies in one zone do not show that a write would survive the loss of that zone.
+TEST_F(ZoneReadScenario, OnlyAHomeInAnotherZoneReadsItsCopy) {
+  for (const size_t entry : {neighbour_, far_}) {
+    EXPECT_EQ(Do(entry, 'b', "GET"), "$1\r\n1\r\n");
+    EXPECT_EQ(cluster().node(entry).ShardOf(slot()).stats().home_reads, entry == far_ ? 1U : 0U);
+  }
+  Settle();
+}
+
 TEST_F(ZoneScenario, WriteWaitsForTheOtherZoneWhicheverNodeItEnters) {
   for (const size_t sender : {near_, neighbour_}) cluster().network().SetSlow(sender, far_, 50'000);
   for (const size_t entry : {near_, neighbour_, near_, neighbour_}) {

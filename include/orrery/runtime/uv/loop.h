@@ -35,7 +35,7 @@ class UvLoop final : public EventLoop {
 
   /// Tasks that are posted between two turns cause only one wake-up.
   void Post(std::function<void()> task) override;
-  void ExpectTask() override;
+  void TryVisit(absl::FunctionRef<void()> visit) override;
 
   TurnEndId OnTurnEnd(std::function<void()> callback) override;
   void RemoveTurnEnd(TurnEndId id) override;
