@@ -226,24 +226,31 @@ Status StagedChanges::ChangeRow(const std::string& row_key, const std::vector<ca
   if (Status s = ReadStoredRow(*view_, slot_, row_key, &before); !s.ok()) return s;
   if (before.row == after) return Status::Ok();
   if (Status s = WriteRow(row_key, before, after); !s.ok()) return s;
-  uint32_t& note = view_->FindRow(SlotRowKey(slot_, row_key).view())->note;
-  const bool is_first = note == 0 && !IsAdded(before.row);
-  if (!is_first) bytes_ -= BytesOf(row_key, before.row);
-  const bool came_and_went = note == 0 && !is_first && after.empty() && removed.empty();
-  if (!came_and_went) bytes_ += BytesOf(row_key, after);
-  if (note == 0 && !came_and_went) {
-    if (!is_first) before.Clear();
-    if (!before.row.empty() || !removed.empty() || !IsAdded(after)) {
-      pasts_.push_back({std::move(before), {}});
-      note = static_cast<uint32_t>(pasts_.size());
-    }
-  }
-  if (note != 0) {
-    std::vector<causality::CellId>& all_removed = pasts_[note - 1].removed;
-    all_removed.insert(all_removed.end(), removed.begin(), removed.end());
-  }
+  KeepPast(row_key, std::move(before), removed, after);
   view_->ForgetPassed();
   return Status::Ok();
+}
+
+// Also counts the bytes of the row, once however often it changes.
+void StagedChanges::KeepPast(const std::string& row_key, StoredRow before,
+                             const std::vector<causality::CellId>& removed, const causality::Row& after) {
+  uint32_t& note = view_->FindRow(SlotRowKey(slot_, row_key).view())->note;
+  const bool is_counted = note != 0 || IsAdded(before.row);
+  if (is_counted) {
+    bytes_ -= BytesOf(row_key, before.row);
+    before.Clear();
+  }
+  const bool needs_past = note != 0 || !before.row.empty() || !removed.empty();
+  const bool came_and_went = is_counted && !needs_past && after.empty();
+  if (came_and_went) return;
+  bytes_ += BytesOf(row_key, after);
+  if (!needs_past && IsAdded(after)) return;
+  if (note == 0) {
+    pasts_.push_back({std::move(before), {}});
+    note = static_cast<uint32_t>(pasts_.size());
+  }
+  std::vector<causality::CellId>& all_removed = pasts_[note - 1].removed;
+  all_removed.insert(all_removed.end(), removed.begin(), removed.end());
 }
 
 Status StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* rows, ChangeSink* sink,

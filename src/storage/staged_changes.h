@@ -53,6 +53,8 @@ class StagedChanges {
   template <typename Visit>
   Status VisitChanged(const causality::ScopeRemoval& range, const Visit& visit, const AfterPiece& after_row);
   void CloseDerivedEntries();
+  void KeepPast(const std::string& row_key, StoredRow before, const std::vector<causality::CellId>& removed,
+                const causality::Row& after);
   void KeepSparedPasts(const causality::ScopeRemoval& scope);
   Status RemoveAllUnder(std::string_view prefix);
   Status RemoveOneByOne(std::string_view prefix, const std::function<void()>& pause);

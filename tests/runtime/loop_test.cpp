@@ -82,19 +82,23 @@ TEST(UvLoopTest, VisitorsComeOnlyBetweenTurns) {
     EXPECT_FALSE(is_in_turn);
     is_all_done = ++count == ++visits + 2 * kRounds;
   };
+  const uint64_t deadline_us = host.MonotonicUs() + 120'000'000;
+  const auto visit_until = [&](const auto& is_done) {
+    while (!is_done() && host.MonotonicUs() < deadline_us) {
+      std::this_thread::yield();
+      host.TryVisit(visit);
+    }
+  };
   for (int round = 0; round < kRounds; ++round) {
     host.TryVisit(visit);
     host.Post([&, round] {
       work();
       host.After(round % 100, work);
     });
-    const int before = visits;
-    while (visits == before) {
-      std::this_thread::yield();
-      host.TryVisit(visit);
-    }
+    visit_until([&, before = visits] { return visits > before; });
   }
-  while (!is_all_done) host.TryVisit(visit);  // only the timers wake the loop now
+  visit_until([&] { return is_all_done; });  // only the timers wake the loop now
+  EXPECT_TRUE(is_all_done);
   host.Stop();
 }
 

@@ -36,7 +36,7 @@ void Checkers::BeforeCommit(Port port) {
   if (!books_[port.node].started) return;
   const replication::Shard& shard = cluster_.node(port.node).loop(port.loop).shard();
   for (SlotId slot : cluster_.slots()) {
-    const SlotReplica* replica = shard.context().Owns(slot) ? shard.slots().Find(slot) : nullptr;
+    const SlotReplica* replica = shard.context().options.Owns(slot) ? shard.slots().Find(slot) : nullptr;
     if (replica != nullptr) RecordOwn(port.node, slot, *replica);
   }
 }
@@ -46,7 +46,7 @@ void Checkers::AfterTurn(Port port) {
   if (!books_[node].started) return;  // AfterStart has to record the node first
   replication::Shard& shard = cluster_.node(node).loop(port.loop).shard();
   for (SlotId slot : cluster_.slots()) {
-    if (!shard.context().Owns(slot)) continue;
+    if (!shard.context().options.Owns(slot)) continue;
     const SlotReplica* replica = shard.slots().Find(slot);
     if (replica == nullptr) continue;
     RecordOwn(node, slot, *replica);

@@ -54,7 +54,7 @@ void AntiEntropy::Continue(NodeId peer, uint32_t* next_slot, size_t messages) {
 AntiEntropy::Comparison AntiEntropy::Compare(NodeId from, const SummaryMessage& summary) {
   Comparison comparison;
   for (const SummaryMessage::Entry& entry : summary.entries) {
-    if (!context_.Owns(entry.slot) || !context_.IsHome(entry.slot)) continue;
+    if (!context_.options.Owns(entry.slot) || !context_.IsHome(entry.slot)) continue;
     const SlotReplica& replica = context_.slots->At(entry.slot);
     if (replica.is_aside()) continue;
     if (replica.clock().Hash() != entry.clock_hash) {

@@ -58,4 +58,10 @@ void ShardContext::TellPlacements(NodeId peer, SlotId slot) const {
   if (placements.HasRecords(slot)) outbox->SendDurable(peer, OwnershipMessage{placements.RecordsOf(slot)});
 }
 
+void ShardContext::PostToOtherLoops(NodeId from, const Message& message) const {
+  for (size_t loop = 0; loop < options.loop_count; ++loop) {
+    if (loop != options.loop_index) messenger->PostMessage(loop, from, message);
+  }
+}
+
 }  // namespace orrery::replication

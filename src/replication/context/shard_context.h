@@ -174,12 +174,11 @@ struct ShardContext : ShardEnvironment {
   size_t W(SlotId slot, uint8_t requested = 0) const;
   /// Sends the slot's placement records to a peer whose own records seem to be out of date.
   void TellPlacements(NodeId peer, SlotId slot) const;
+  void PostToOtherLoops(NodeId from, const Message& message) const;
   /// What counts as being on disk. With `appendfsync everysec`, this may lag behind what is committed.
   const causality::SlotClock& OnDisk(const SlotReplica& replica) const {
     return options.sync == SyncPolicy::kEverySecond ? replica.synced() : replica.clock();
   }
-  bool Owns(SlotId slot) const { return LoopOf(slot) == options.loop_index; }
-  size_t LoopOf(SlotId slot) const { return slot % options.loop_count; }
 };
 
 }  // namespace orrery::replication

@@ -18,7 +18,10 @@ enum class SyncPolicy : uint8_t { kAlways, kEverySecond, kNo };
 
 /// The settings of a shard. Most of them come from the node's configuration; tests change the others.
 struct ShardOptions {
-  size_t loop_index = 0;  ///< this shard owns the slots with slot % loop_count == loop_index
+  size_t LoopOf(SlotId slot) const { return slot % loop_count; }
+  bool Owns(SlotId slot) const { return LoopOf(slot) == loop_index; }
+
+  size_t loop_index = 0;
   size_t loop_count = 1;
   SyncPolicy sync = SyncPolicy::kEverySecond;
   uint64_t request_timeout_us = 5'000'000;

@@ -43,8 +43,9 @@ void Guesser::Run() {
     PendingPtr pending = arrived_.pop_front();
     Request& request = pending->request;
     request.reply_share = kBytesMax;
-    const size_t loop = context_.LoopOf(request.slot);
-    auto guess = context_.Owns(request.slot) ? Guess(std::move(request)) : TryGuessAsVisitor(&request);
+    const size_t loop = context_.options.LoopOf(request.slot);
+    auto guess =
+        context_.options.Owns(request.slot) ? Guess(std::move(request)) : TryGuessAsVisitor(&request);
     guess ? Deliver(std::move(pending), {Outcome::kReply, EncodeStepReply(std::move(*guess))})
           : context_.messenger->PostRequest(loop, std::move(pending));
   }
@@ -55,7 +56,7 @@ void Guesser::Run() {
 std::optional<StepReply> Guesser::TryGuessAsVisitor(Request* request) {
   std::optional<StepReply> guess;
   if (ORRERY_MUTATION("guesses-always-wake-their-loop")) return guess;
-  context_.messenger->TryVisit(context_.LoopOf(request->slot), [&](Guesser* host) {
+  context_.messenger->TryVisit(context_.options.LoopOf(request->slot), [&](Guesser* host) {
     if (!host->HasEarlierSteps(*request) && !ORRERY_MUTATION("visits-overtake-posted-guesses")) {
       ORRERY_MARK("guess follows the posted ones");
       return;

@@ -59,7 +59,8 @@ void Router::SetOrderAndDeadline(RoutedRequest* sent, uint64_t now_us) {
 void Router::Route(PendingPtr pending) {
   const SlotId slot = pending->request.slot;
   if (pending->request.is_guess) return RouteGuess(std::move(pending));
-  if (!context_.Owns(slot)) return context_.messenger->PostRequest(context_.LoopOf(slot), std::move(pending));
+  if (!context_.options.Owns(slot))
+    return context_.messenger->PostRequest(context_.options.LoopOf(slot), std::move(pending));
   const bool is_steady = IsSteady();
   const bool is_ours = is_steady && first_home_slots_.Contains(slot);
   if (is_steady && !is_ours && home_reads_.TryAdd(&pending)) return;

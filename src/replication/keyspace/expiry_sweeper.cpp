@@ -88,7 +88,8 @@ void ExpirySweeper::GoOnWithRound(uint64_t now_ms) {
 
 bool ExpirySweeper::HasRowsInService(SlotId slot) const {
   const SlotReplica* replica = context_.slots->Find(slot);
-  return replica != nullptr && replica->row_count() > 0 && context_.Owns(slot) && context_.InService(slot);
+  return replica != nullptr && replica->row_count() > 0 && context_.options.Owns(slot) &&
+         context_.InService(slot);
 }
 
 void ExpirySweeper::SweepDueSlots(uint64_t now_ms) {

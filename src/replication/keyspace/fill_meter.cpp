@@ -139,9 +139,7 @@ void FillMeter::Report(FillMessage fill) {
     for (const NodeId peer : context_.linked) context_.outbox->Send(peer, fill);
   }
   // Our other loops read the node's figures themselves, but they may be asleep.
-  for (size_t loop = 0; loop < context_.options.loop_count; ++loop) {
-    if (loop != context_.options.loop_index) context_.messenger->PostMessage(loop, context_.self.node, fill);
-  }
+  context_.PostToOtherLoops(context_.self.node, fill);
 }
 
 }  // namespace orrery::replication

@@ -123,10 +123,7 @@ void KeySurveyor::Begin(const SurveyQuery& query, std::vector<Done> askers) {
   survey.awaited.insert(context_.self.node);
   surveys_.emplace(id, std::move(survey));
   questions_.push_back({context_.self.node, message});
-  for (size_t loop = 0; loop < context_.options.loop_count; ++loop) {
-    if (loop != context_.options.loop_index)
-      context_.messenger->PostMessage(loop, context_.self.node, message);
-  }
+  context_.PostToOtherLoops(context_.self.node, message);
 }
 
 void KeySurveyor::OnReply(NodeId from, const SurveyReplyMessage& message) {

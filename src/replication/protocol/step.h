@@ -86,7 +86,7 @@ struct StepReply {
   enum class Verdict : uint8_t {
     kDone = 0,
     kChanged = 1,  ///< done, and the hold has changes
-    kYield = 2,    ///< an older transaction holds the slot
+    kYield = 2,    ///< an older transaction holds the slot; for a guess, see Guesser::Submit
     kLost = 3,     ///< the hold or record is gone, or the step does not fit the slot's state
   };
   Verdict verdict = Verdict::kDone;

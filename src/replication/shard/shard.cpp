@@ -53,8 +53,7 @@ messaging::Bus::Options BusOptions(const ShardOptions& options, NodeId self, Out
 Result<std::unique_ptr<Shard>> Shard::Open(const ShardOptions& options, const Parts& parts,
                                            causality::Actor self, ClusterViewPtr view) {
   auto hint_store = storage::HintStore::Open(
-      parts.store, {options.hint_bytes_max,
-                    [options](SlotId slot) { return slot % options.loop_count == options.loop_index; }});
+      parts.store, {options.hint_bytes_max, [options](SlotId slot) { return options.Owns(slot); }});
   if (!hint_store.ok()) return hint_store.status();
   std::unique_ptr<Shard> shard(new Shard(options, parts, self, std::move(view), std::move(*hint_store)));
   if (Status s = shard->Load(); !s.ok()) return s;
@@ -127,7 +126,8 @@ Status Shard::Load() {
   if (!hints_lost.ok()) return hints_lost.status();
   if (*hints_lost) hints_.NoteLost();
   std::vector<std::pair<SlotId, Status>> corrupt;
-  if (Status s = slots_.LoadAll([this](SlotId slot) { return context_.Owns(slot); }, &corrupt); !s.ok())
+  if (Status s = slots_.LoadAll([this](SlotId slot) { return context_.options.Owns(slot); }, &corrupt);
+      !s.ok())
     return s;
   for (SlotId slot : slots_.known()) hybrid_.ObserveStored(slots_.At(slot).newest());
   for (const auto& [slot, damage] : corrupt) {
@@ -355,7 +355,7 @@ uint64_t Shard::Holdings() const {
   uint64_t held = transfer_source_.leftovers();
   for (const auto& [home, totals] : hints_.totals()) held += totals.count;
   for (SlotId slot = 0; slot < kSlotCount; ++slot) {
-    if (context_.Owns(slot) && context_.IsHome(slot)) return held + 1;
+    if (context_.options.Owns(slot) && context_.IsHome(slot)) return held + 1;
   }
   return held;
 }
@@ -367,7 +367,7 @@ void Shard::PlanPlacements(SlotId slot) {
 
 void Shard::PlanAllPlacements() {
   for (SlotId slot = 0; slot < kSlotCount; ++slot) {
-    if (context_.Owns(slot)) PlanPlacements(slot);
+    if (context_.options.Owns(slot)) PlanPlacements(slot);
   }
 }
 

@@ -113,7 +113,7 @@ void Shard::DeliverAhead(NodeId from, size_t count) {
 
 size_t Shard::LoopOf(const Message& message) const {
   if (context_.options.loop_count == 1) return context_.options.loop_index;
-  if (const auto slot = SlotOfMessage(message)) return context_.LoopOf(*slot);
+  if (const auto slot = SlotOfMessage(message)) return context_.options.LoopOf(*slot);
   if (const auto* reply = std::get_if<ForwardReplyMessage>(&message)) {
     return Router::LoopOfRequest(reply->request_id) % context_.options.loop_count;
   }
@@ -173,9 +173,7 @@ void Shard::Deliver(NodeId from, Message* message) {
 }
 
 void Shard::DeliverToEveryLoop(NodeId from, Message* message) {
-  for (size_t loop = 0; loop < context_.options.loop_count; ++loop) {
-    if (loop != context_.options.loop_index) context_.messenger->PostMessage(loop, from, *message);
-  }
+  context_.PostToOtherLoops(from, *message);
   Handle(from, *message);
 }
 

@@ -45,7 +45,7 @@ class GuessPolicy {
   // A real reply of this node takes a turn, a probe if there are other homes, and perhaps another loop.
   bool SavesTime(SlotId slot, bool is_urgent) const {
     if (CoordinatorInReach(context_, slot) != context_.self.node) return true;
-    if (context_.Homes(slot).size() > 1) return is_urgent || context_.Owns(slot);
+    if (context_.Homes(slot).size() > 1) return is_urgent || context_.options.Owns(slot);
     return is_urgent && context_.options.loop_count > 1;
   }
 

@@ -62,7 +62,7 @@ void OwnershipSync::Store(const PlacementRecord& record) {
 std::vector<SlotId> OwnershipSync::Learn(const std::vector<PlacementRecord>& records) {
   std::vector<SlotId> changed;
   for (const PlacementRecord& record : records) {
-    if (!Merge(record) || !context_.Owns(record.slot)) continue;
+    if (!Merge(record) || !context_.options.Owns(record.slot)) continue;
     const auto prepared = prepared_.find(record.slot);
     if (prepared == prepared_.end() || prepared->second.record.index != record.index) Store(record);
     changed.push_back(record.slot);
@@ -124,10 +124,7 @@ std::vector<SlotId> OwnershipSync::AfterCommit() {
   for (const PlacementRecord& record : enacted_) changed.push_back(record.slot);
   const OwnershipMessage message{std::exchange(enacted_, {})};
   for (const NodeId peer : context_.linked) context_.outbox->SendDurable(peer, message);
-  for (size_t loop = 0; loop < context_.options.loop_count; ++loop) {
-    if (loop != context_.options.loop_index)
-      context_.messenger->PostMessage(loop, context_.self.node, message);
-  }
+  context_.PostToOtherLoops(context_.self.node, message);
   return changed;
 }
 
@@ -150,10 +147,7 @@ void OwnershipSync::OnCompared(NodeId with) {
     return;
   context_.placements_compared = true;
   for (const auto& [peer, question] : std::exchange(unanswered_, {})) OnDigests(peer, question);
-  for (size_t loop = 0; loop < context_.options.loop_count; ++loop) {
-    if (loop == context_.options.loop_index) continue;
-    context_.messenger->PostMessage(loop, with, OwnershipDigestsMessage{true, context_.placements.digests()});
-  }
+  context_.PostToOtherLoops(with, OwnershipDigestsMessage{true, context_.placements.digests()});
 }
 
 void OwnershipSync::OnViewChanged() {

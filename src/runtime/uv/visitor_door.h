@@ -20,7 +20,10 @@ class VisitorDoor {
 
   /// Whether someone has come during the host's last few sleeps.
   bool ExpectsVisitors() {
-    if (has_knocked_.exchange(false, std::memory_order_relaxed)) sleeps_left_ = kSleepsAfterAKnock;
+    if (has_knocked_.load(std::memory_order_relaxed)) {
+      has_knocked_.store(false, std::memory_order_relaxed);
+      sleeps_left_ = kSleepsAfterAKnock;
+    }
     return sleeps_left_ > 0;
   }
   /// Calls `sleep`, which must not touch the host's data. REQUIRES: ExpectsVisitors().

@@ -12,7 +12,7 @@
 #include "orrery/base/hash.h"
 #include "orrery/storage/row_store.h"
 #include "storage/batch/hash_index.h"
-#include "storage/batch/headed_key.h"
+#include "storage/batch/headed_view.h"
 
 namespace orrery::storage {
 
