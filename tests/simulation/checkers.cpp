@@ -56,6 +56,7 @@ void Checkers::AfterTurn(Port port) {
     const bool changed = known.digest != replica->digest() || known.voided != replica->voided().size() ||
                          known.is_unfinished != replica->is_unfinished() || known.clock != replica->clock();
     if (changed) CheckReplica(node, slot, *replica);
+    books_[node].placements[slot] = shard.context().placements.PlacementCount(slot);
     CheckPlacements(node, slot, replica->clock());
   }
   RecordParts(node);
@@ -186,7 +187,10 @@ void Checkers::CheckDrop(size_t node, SlotId slot, const SlotClock& had) {
   const size_t others = copies_.CountOwing(slot, history_.Applied(slot, had));
   const bool may_lose =
       cluster_.options().faults.contains("image") || cluster_.options().faults.contains("replace");
-  const size_t placements = cluster_.node(node).ShardOf(slot).context().placements.PlacementCount(slot);
+  // The node may have heard of a new placement after the drop, in the same turn. That one is not in service.
+  const size_t placements =
+      std::max(books_[node].placements[slot],
+               cluster_.node(node).ShardOf(slot).context().placements.ReadPlacements(slot));
   const size_t needed = may_lose ? 1 : std::min<size_t>(cluster_.options().w, placements);
   if (others >= needed) return;
   Fail("dropped", At(node, slot) + " dropped " + DescribeClock(had) + ", which only " +

@@ -82,6 +82,7 @@ class Checkers final : public ClusterWatcher {
   struct NodeBook {
     bool started = false;
     std::map<SlotId, Known> known;
+    std::map<SlotId, size_t> placements;     ///< how many it knew of after its last turn
     std::map<size_t, HintCounts> hints;      ///< by loop
     std::map<size_t, size_t> backlog_bytes;  ///< by loop
     std::map<SlotId, causality::VersionVector> committed;

@@ -266,7 +266,8 @@ void TransferSource::OnWant(NodeId from, const HintWantMessage& want) {
   if (!context_.InService(want.slot, from) || !want.synced.CoversEveryDotOf(replica.clock())) return;
   it->second.insert(from);
   if (context_.placements.HasPending(want.slot) && !ORRERY_MUTATION("dropped-before-in-service")) return;
-  if (it->second.size() >= context_.W(want.slot)) Drop(want.slot);
+  if (it->second.size() >= context_.W(want.slot) || ORRERY_MUTATION("dropped-after-one-confirmation"))
+    Drop(want.slot);
 }
 
 void TransferSource::Drop(SlotId slot) {

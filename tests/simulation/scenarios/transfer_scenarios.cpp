@@ -60,6 +60,38 @@ TEST(TransferScenario, CopyOfATransferThatEndsWithARestartIsDropped) {
   EXPECT_EQ(rows(), 0U);
 }
 
+// The source stops just before it gives the placement, and the target loses interest meanwhile. The source
+// then confirms that the copy is spare, and gives the placement in the same frame. Few attempts hit
+// that moment.
+TEST(TransferScenario, TargetThatHasDroppedItsCopyGetsThePlacementAfterAll) {
+  Options options = Scenario::GrowingFrom(1);
+  options.n = 2;
+  options.batching = 1;
+  bool has_happened = false;
+  for (uint64_t attempt = 0; attempt < 300 && !has_happened; ++attempt) {
+    Scenario s(options, 1 + attempt / 5);
+    s.cluster().node(0).SetWeight(50);
+    EXPECT_EQ(s.Do(0, 'a', "SET", {"7"}), "+OK\r\n");
+    s.RunFor(3'000'000);
+    const size_t first = JoinOne(&s), second = JoinOne(&s);
+    s.RunUntilTraced("event s" + std::to_string(s.slot()));
+    s.RunFor(attempt % 5 * 50'000);
+    const auto shard = [&](size_t node) -> const auto& {
+      return s.cluster().node(node).ShardOf(s.slot());
+    };
+    const size_t target = shard(first).context().taking.Contains(s.slot()) ? first : second;
+    s.cluster().PauseNode(0);
+    s.cluster().node(target).SetWeight(0);
+    s.RunFor(1'000'000);
+    s.cluster().ResumeNode(0);
+    s.RunFor(5'000);
+    has_happened = shard(target).stats().slots_dropped > 0 && shard(target).context().IsHome(s.slot());
+    s.Settle();
+    EXPECT_EQ(s.Do(target, 'a', "GET"), "$1\r\n7\r\n");
+  }
+  EXPECT_TRUE(has_happened);
+}
+
 // A single node's write needs one copy. When the slot gets a second placement, replies that depend on that
 // write need both copies. Here the link to the second node is slow.
 TEST(TransferScenario, OldEventsNeedTwoCopiesWhenTheSlotGetsASecondPlacement) {
