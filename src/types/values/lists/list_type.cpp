@@ -15,8 +15,8 @@ using causality::Row;
 
 namespace {
 
-// Rows can only be scanned forward, so a reverse scan reads blocks of this many elements.
-constexpr uint64_t kBlock = 128;
+// Rows can only be scanned forward, so a reverse scan reads blocks. They grow, because most scans end early.
+constexpr uint64_t kFirstBlock = 2, kBlockGrowth = 4, kBlockMax = 128;
 // When emptying a list longer than this, use a single removal instead of one per element.
 constexpr size_t kOneByOneMax = 128;
 
@@ -70,8 +70,10 @@ void ListKey::VisitPlaces(const Walk& walk, const PlaceVisitor& visit) const {
     block.emplace_back(rank, position, value);
     return true;
   };
-  for (uint64_t end = walk.range.end; end > walk.range.begin && transaction().status().ok();) {
-    const uint64_t begin = end - std::min(end - walk.range.begin, kBlock);
+  for (uint64_t end = walk.range.end, size = kFirstBlock;
+       end > walk.range.begin && transaction().status().ok();
+       size = std::min(kBlockGrowth * size, kBlockMax)) {
+    const uint64_t begin = end - std::min(end - walk.range.begin, size);
     VisitUpwards({.range = {begin, end}, .only_value = walk.only_value}, keep);
     for (; !block.empty(); block.pop_back()) {
       if (!std::apply(visit, block.back())) return;
