@@ -4,7 +4,8 @@ orrery_module(storage
   SOURCES
     rows/attached_rows.cpp rows/checked_cursor.cpp rows/range_removal.cpp rows/row_key.cpp rows/scope_set.cpp
     rows/shelf.cpp
-    batch/buffered_row_store.cpp batch/deleted_ranges.cpp batch/hash_index.cpp batch/merged_cursor.cpp
+    batch/buffered_row_store.cpp
+    batch/change_order.cpp batch/deleted_ranges.cpp batch/hash_index.cpp batch/merged_cursor.cpp
     batch/pending_batch.cpp
     hints/hint_store.cpp
     resident/checkpointer.cpp resident/commits.cpp resident/delayed_changes.cpp resident/dirty_states.cpp

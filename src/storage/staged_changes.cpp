@@ -28,6 +28,15 @@ class StagedChanges::Overlay final : public BufferedRowStore {
     BufferedRowStore::Delete(table, key);
   }
 
+  // A script may have put a million keys there, and each of these changes is undone.
+  void DeletePrefixInSlices(Table table, std::string_view prefix, const std::function<void()>& pause) {
+    while (const PendingChange* const end = EndOfSlice(table, prefix)) {
+      DeletePrefix(table, prefix, end->key);
+      pause();
+    }
+    DeletePrefix(table, prefix, {});
+  }
+
   const PendingBatch::Change* FindRow(std::string_view stored_key) {
     return pending().Find(Table::kRows, stored_key, HashRow(Table::kRows, stored_key));
   }
@@ -45,6 +54,17 @@ class StagedChanges::Overlay final : public BufferedRowStore {
 
  private:
   static Status NeverCommitted() { return Status::Invalid("an overlay is never committed"); }
+
+  // Null if the rest fits into one slice.
+  const PendingChange* EndOfSlice(Table table, std::string_view prefix) const {
+    constexpr size_t kChangesAtOnce = 4096;
+    if (ORRERY_MUTATION("staged-rows-undone-in-one-step")) return nullptr;
+    auto walk = pending().InOrder(table).From(prefix);
+    for (size_t count = 0; walk.change() != nullptr && walk.change()->key.starts_with(prefix); walk.Next()) {
+      if (count++ == kChangesAtOnce) return walk.change();
+    }
+    return nullptr;
+  }
 
   Result<std::optional<std::string_view>> ReadCommitted(Table table, std::string_view key,
                                                         uint64_t /*hash*/) const override {
@@ -66,7 +86,8 @@ class StagedChanges::Overlay final : public BufferedRowStore {
 StagedChanges::StagedChanges(const RowStore& store, RowObserver* observer, SlotId slot,
                              const causality::Dot& dot)
     : view_(std::make_unique<Overlay>(store)), observer_(*observer), slot_(slot), dot_(dot) {
-  view_->pending().InOrder(Table::kRows);  // sorting the rows later would take one long step
+  // Sorting the changes later would take one long step.
+  for (const Table table : {Table::kRows, Table::kIndex}) view_->pending().InOrder(table);
 }
 
 StagedChanges::~StagedChanges() {
@@ -94,11 +115,10 @@ size_t StagedChanges::BytesOf(std::string_view row_key, const causality::Row& ro
 template <typename Visit>
 Status StagedChanges::VisitChanged(const causality::ScopeRemoval& range, const Visit& visit,
                                    const AfterPiece& after_row) {
-  const PendingBatch::Ordered& written = view_->pending().InOrder(Table::kRows);
-  for (auto next = written.lower_bound(HeadedView(SlotRowKey(slot_, range.prefix).view()));
-       next != written.end(); ++next) {
-    const PendingBatch::Change& change = *next->second;
-    const std::string_view row_key = next->first.substr(kSlotPrefixBytes);
+  for (auto walk = view_->pending().InOrder(Table::kRows).From(SlotRowKey(slot_, range.prefix).view());
+       walk.change() != nullptr; walk.Next()) {
+    const PendingChange& change = *walk.change();
+    const std::string_view row_key = std::string_view(change.key).substr(kSlotPrefixBytes);
     if (!range.Spans(row_key)) break;
     after_row(change.value.size());
     if (!range.Contains(row_key)) continue;
@@ -138,11 +158,9 @@ Status StagedChanges::RemoveWithoutEnd(const causality::ScopeRemoval& scope,
                                        const std::function<void()>& pause) {
   if (const auto parts = SplitRowKey(scope.prefix); parts && !parts->element.empty())
     return RemoveOneByOne(scope.prefix, pause);
-  observer_.BeginEvent();
   Status status = RemoveAllButSpared(
-      slot_, scope, *view_, [&] { return RemoveAllUnder(scope.prefix); },
+      slot_, scope, *view_, [&] { return RemoveAllUnder(scope.prefix, pause); },
       [this](std::string_view row_key, const causality::Row& row) { return WriteRow(row_key, {}, row); });
-  observer_.EndEvent(view_.get());
   if (!ORRERY_MUTATION("spared-rows-lose-their-past")) KeepSparedPasts(scope);
   return status;
 }
@@ -157,14 +175,14 @@ void StagedChanges::KeepSparedPasts(const causality::ScopeRemoval& scope) {
 }
 
 // Commands read only kRows and kIndex, so the view's key counts need not be exact.
-Status StagedChanges::RemoveAllUnder(std::string_view prefix) {
+Status StagedChanges::RemoveAllUnder(std::string_view prefix, const std::function<void()>& pause) {
   if (const auto one_type = SplitRowKey(prefix)) {
     const auto removed = observer_.OnElementsRemoved(slot_, one_type->key_prefix, one_type->tag, view_.get());
     if (!removed.ok()) return removed.status();
   }
   if (!ORRERY_MUTATION("staged-entries-outlive-their-key")) CloseDerivedEntries();
   for (const Table table : {Table::kRows, Table::kIndex})
-    view_->DeletePrefix(table, WithSlot(slot_, prefix), {});
+    view_->DeletePrefixInSlices(table, WithSlot(slot_, prefix), pause);
   return Status::Ok();
 }
 

@@ -56,7 +56,7 @@ class StagedChanges {
   void KeepPast(const std::string& row_key, StoredRow before, const std::vector<causality::CellId>& removed,
                 const causality::Row& after);
   void KeepSparedPasts(const causality::ScopeRemoval& scope);
-  Status RemoveAllUnder(std::string_view prefix);
+  Status RemoveAllUnder(std::string_view prefix, const std::function<void()>& pause);
   Status RemoveOneByOne(std::string_view prefix, const std::function<void()>& pause);
   Status RemoveWithoutEnd(const causality::ScopeRemoval& scope, const std::function<void()>& pause);
   Status RemoveUpToEnd(causality::ScopeRemoval scope, const std::function<void()>& pause);

@@ -74,8 +74,10 @@ void Transaction::Walk(std::string_view prefix, std::string_view from, const OnR
     first_stored = end;
   ++open_cursors_;
   const auto cursor =
-      ScanRows(*store_, context_.observer, context_.slot, SlotRowKey(context_.slot, prefix).view(),
-               SlotRowKey(context_.slot, first_stored).view(), SkipsUntilBreak());
+      meets_scope && IsRemoved(prefix) && !ORRERY_MUTATION("removed-rows-are-walked")
+          ? std::make_unique<CheckedCursor>(nullptr, std::nullopt)
+          : ScanRows(*store_, context_.observer, context_.slot, SlotRowKey(context_.slot, prefix).view(),
+                     SlotRowKey(context_.slot, first_stored).view(), SkipsUntilBreak());
   OwnRowCursor own = OwnRows(prefix, from);
   const auto on_stored = [&](std::string_view row_key, std::string_view bytes) {
     return (meets_scope && IsInScope(row_key)) || on_bytes(row_key, bytes);

@@ -8,6 +8,7 @@ orrery_compile(orrery_memory_store)
 orrery_test(storage_test
   SOURCES
     attached_rows_test.cpp
+    change_order_test.cpp
     entry_table_test.cpp
     faulty_file_system.cpp
     guarded_iterator_test.cpp

@@ -38,7 +38,7 @@ TEST(PendingBatchTest, ClearRemovesEverythingAndReusesEntries) {
     batch.Clear();
     EXPECT_EQ(batch.Find(Table::kRows, "1", HashRow(Table::kRows, "1")), nullptr);
     EXPECT_EQ(batch.DeletedUntil(Table::kSlots, "ab"), nullptr);
-    EXPECT_TRUE(batch.InOrder(Table::kRows).empty());
+    EXPECT_EQ(batch.InOrder(Table::kRows).size(), 0u);
   }
 }
 
@@ -66,7 +66,8 @@ TEST(PendingBatchTest, RetractLeavesTheOtherChanges) {
       batch.Put(Table::kRows, key, hash, expected[key] = value);
     }
     std::map<std::string, std::string> ordered, unordered;
-    for (const auto& [name, each] : batch.InOrder(Table::kRows)) ordered.emplace(name, each->value);
+    for (auto walk = batch.InOrder(Table::kRows).From({}); walk.change() != nullptr; walk.Next())
+      ordered.emplace(walk.change()->key, walk.change()->value);
     batch.ForEachChange([&](const PendingBatch::Change& each) { unordered.emplace(each.key, each.value); });
     ASSERT_EQ(ordered, expected);
     ASSERT_EQ(unordered, expected);
@@ -117,6 +118,22 @@ TEST(HashIndexTest, AgreesWithAMapWithFewDistinctHashes) {
       index.Clear();
       live.clear();
     }
+  }
+}
+
+TEST(HashIndexTest, KeepsItsEntriesWhenItIsSplit) {
+  constexpr uint32_t kEntries = 100'000;
+  HashIndex index;
+  const auto hash_of = [](uint32_t id) { return Hash64(std::to_string(id)); };
+  const auto has = [&](uint32_t id) {
+    return index.Find(hash_of(id), [&](uint32_t found) { return found == id; }) == id;
+  };
+  for (int round = 0; round < 2; ++round, index.Clear()) {
+    EXPECT_FALSE(has(1));
+    for (uint32_t id = 0; id < kEntries; ++id) index.Insert(hash_of(id), id);
+    for (uint32_t id = 0; id < kEntries; id += 2) index.Erase(hash_of(id), id);
+    for (uint32_t id = 0; id < kEntries; ++id) ASSERT_EQ(has(id), id % 2 == 1);
+    EXPECT_EQ(index.size(), kEntries / 2);
   }
 }
 

@@ -10,6 +10,7 @@
 #include "orrery/types/derived_index.h"
 #include "orrery/types/element.h"
 #include "orrery/types/string_type.h"
+#include "storage/staged_changes.h"
 #include "types/test_slot.h"
 
 namespace orrery::types {
@@ -104,6 +105,53 @@ TEST_F(StagingTypeTest, StoredRowStaysHiddenAfterAChangeAndAScope) {
     Stage(transaction);
     EXPECT_TRUE(transaction.Get(row_key).empty());
   });
+}
+
+// A walk over the old rows would notice that one is missing.
+TEST_F(StagingTypeTest, WalkOfAKeyThatWasMadeAgainReadsNoOldRow) {
+  plain_.Run([](Transaction& transaction) {
+    for (int i = 0; i < 1000; ++i) Hash(transaction).Put(std::to_string(i), "old");
+  });
+  const auto prefix = storage::StoredTagPrefix(plain_.slot(), 0, "key", storage::RowTag::kHash);
+  ASSERT_TRUE(plain_.store().Commit(storage::Durability::kMemory).ok());
+  plain_.database().SkipInWalks(storage::Table::kRows, ElementRowKey(prefix, storage::RowTag::kHash, "500"));
+  plain_.Run([](Transaction& transaction) {
+    Hash(transaction).Remove();
+    transaction.NextCommand();
+    Hash(transaction).Put("f", "new");
+    transaction.NextCommand();
+    int rows = 0;
+    transaction.Scan(storage::TagPrefix(0, "key", storage::RowTag::kHash), {},
+                     [&](auto, const auto&) { return ++rows > 0; });
+    EXPECT_EQ(rows, 1);
+    EXPECT_TRUE(transaction.status().ok());
+  });
+}
+
+TEST_F(StagingTypeTest, RemovalOfManyStagedRowsPauses) {
+  constexpr size_t kRows = 10'000;
+  const causality::Dot dot{staged_.actor(), 1};
+  storage::StagedChanges changes(staged_.store(), &index_, staged_.slot(), dot);
+  const std::string prefix = storage::TagPrefix(0, "key", storage::RowTag::kSet);
+  causality::Row row;
+  row.cells.push_back({causality::CellKind::kValue, dot, dot.counter, 1, {}, {}});
+  for (size_t i = 0; i < kRows; ++i) {
+    const std::string row_key = prefix + ElementBytes(storage::RowTag::kSet, std::to_string(i));
+    ASSERT_TRUE(changes.ChangeRow(row_key, {}, row).ok());
+  }
+  size_t left = kRows;
+  const auto expect_a_small_step = [&] {
+    const size_t before = std::exchange(left, 0);
+    const std::string stored_prefix = storage::WithSlot(staged_.slot(), prefix);
+    for (auto rows = changes.view().Scan(storage::Table::kRows, stored_prefix); rows->Valid(); rows->Next())
+      ++left;
+    EXPECT_LT(before - left, kRows / 2);
+  };
+  causality::ScopeRemoval scope;
+  scope.prefix = prefix;
+  ASSERT_TRUE(changes.RemoveScope(scope, expect_a_small_step).ok());
+  expect_a_small_step();
+  EXPECT_EQ(left, 0U);
 }
 
 TEST_F(StagingTypeTest, RowCountsOnceHoweverOftenItChanges) {

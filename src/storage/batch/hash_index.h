@@ -4,13 +4,13 @@
 #include <cstdint>
 #include <vector>
 
-#include "orrery/base/prefetch.h"
-
 namespace orrery::storage {
 
 /// Finds entries by the hash of their key. The owner stores the entries and compares the keys. The index has
 /// only pairs of a short hash and an id, with eight bytes each, and uses open addressing with linear probing.
 /// A lookup therefore touches one cache line here and one for the entry. Used on one thread.
+///
+/// A large index has parts that grow on their own, because growing all at once would be one long step.
 class HashIndex {
  public:
   static constexpr uint32_t kNone = UINT32_MAX;
@@ -19,18 +19,14 @@ class HashIndex {
   /// keys, because it may be called for entries with another hash.
   template <typename IsMatch>
   uint32_t Find(uint64_t hash, const IsMatch& is_match) const {
-    if (cells_.empty()) return kNone;
     const uint32_t tag = TagOf(hash);
-    for (size_t i = HomeOf(tag);; i = Following(i)) {
-      const Cell& cell = cells_[i];
+    const Part& part = parts_.empty() ? whole_ : parts_[PartNumber(tag)];
+    if (part.cells.empty()) return kNone;
+    for (size_t i = part.HomeOf(tag);; i = part.Following(i)) {
+      const Cell& cell = part.cells[i];
       if (cell.id == kNone) return kNone;
       if (cell.tag == tag && is_match(cell.id)) return cell.id;
     }
-  }
-
-  /// Prefetches the memory that Find reads first.
-  void Prefetch(uint64_t hash) const {
-    if (!cells_.empty()) PrefetchBytes(&cells_[HomeOf(TagOf(hash))], 1);
   }
 
   /// REQUIRES: the id is not in the index.
@@ -41,21 +37,32 @@ class HashIndex {
   void Clear();
 
   size_t size() const { return size_; }
-  size_t memory_bytes() const { return cells_.size() * sizeof(Cell); }
 
  private:
   struct Cell {
     uint32_t tag = 0;
     uint32_t id = kNone;
   };
+  struct Part {
+    size_t HomeOf(uint32_t tag) const { return tag & (cells.size() - 1); }
+    size_t Following(size_t i) const { return (i + 1) & (cells.size() - 1); }
+    void Insert(Cell cell);
+    void Erase(Cell cell);
+    void Place(Cell cell);
+    void Grow();
+
+    std::vector<Cell> cells;  // the size is a power of two; at most three quarters are in use
+    size_t size = 0;
+  };
+  static constexpr int kPartBits = 7;
 
   static uint32_t TagOf(uint64_t hash) { return static_cast<uint32_t>(hash ^ (hash >> 32)); }
-  size_t HomeOf(uint32_t tag) const { return tag & (cells_.size() - 1); }
-  size_t Following(size_t i) const { return (i + 1) & (cells_.size() - 1); }
-  void Place(Cell cell);
-  void Grow();
+  static size_t PartNumber(uint32_t tag) { return tag >> (32 - kPartBits); }
+  Part& PartOf(uint32_t tag) { return parts_.empty() ? whole_ : parts_[PartNumber(tag)]; }
+  void Split();
 
-  std::vector<Cell> cells_;  // the size is a power of two; at most three quarters are in use
+  Part whole_;  // empty if there are parts
+  std::vector<Part> parts_;
   size_t size_ = 0;
 };
 

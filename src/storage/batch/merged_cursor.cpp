@@ -12,17 +12,15 @@ MergedCursor::MergedCursor(ScanCommitted scan_committed, const PendingBatch& pen
       gaps_(*gaps),
       table_(table),
       prefix_(prefix),
+      next_pending_(pending.InOrder(table).From(start)),
       skips_left_(skips_max) {
   SeekCommitted(start);
-  const PendingBatch::Ordered& order = pending_.InOrder(table_);
-  next_pending_ = order.lower_bound(HeadedView(start));
-  pending_end_ = order.end();
   Settle();
 }
 
 void MergedCursor::Next() {
   if (at_ == Source::kPending) {
-    ++next_pending_;
+    next_pending_.Next();
   } else {
     committed_->Next();
     if (IsAtUnchangedKey()) return;
@@ -41,7 +39,7 @@ uint64_t MergedCursor::VisitRun(std::string_view end, const Visitor& visit) {
 // The first pending key or deleted prefix after the current committed key, if the walk may reach one.
 std::optional<std::string_view> MergedCursor::NextChangedKey() const {
   std::optional<std::string_view> changed;
-  if (!AtPendingEnd()) changed = next_pending_->first;
+  if (!AtPendingEnd()) changed = pending_key();
   const PendingBatch::Prefixes& prefixes = pending_.deleted_prefixes(table_);
   const auto deleted = prefixes.upper_bound(committed_->key());
   if (deleted == prefixes.end() || !deleted->first.starts_with(prefix_)) return changed;
@@ -66,10 +64,10 @@ void MergedCursor::Settle() {
     if (!HasCommitted() && !status().ok()) return;
     const bool has_pending = !AtPendingEnd();
     if (MustStop(has_pending) || (!has_pending && !HasCommitted())) break;
-    if (has_pending && (!HasCommitted() || next_pending_->first <= committed_->key())) {
-      if (HasCommitted() && committed_->key() == next_pending_->first) committed_->Next();
-      if (next_pending_->second->deleted) {
-        if (deletions++ == 0) first_deleted = next_pending_->first;
+    if (has_pending && (!HasCommitted() || pending_key() <= committed_->key())) {
+      if (HasCommitted() && committed_->key() == pending_key()) committed_->Next();
+      if (next_pending_.change()->deleted) {
+        if (deletions++ == 0) first_deleted = pending_key();
         PassDeletion();
       } else {
         at_ = Source::kPending;
@@ -87,35 +85,34 @@ void MergedCursor::Settle() {
 
 bool MergedCursor::MustStop(bool has_pending) {
   const bool has_stopped = committed_ != nullptr && committed_->stop();
-  if (has_stopped && (!has_pending || *committed_->stop() <= next_pending_->first)) {
+  if (has_stopped && (!has_pending || *committed_->stop() <= pending_key())) {
     stop_ = committed_->stop();
   } else if (skips_left_ == 0 && has_pending) {
-    stop_ = HasCommitted() ? std::min<std::string_view>(committed_->key(), next_pending_->first)
-                           : next_pending_->first;
+    stop_ = HasCommitted() ? std::min(committed_->key(), pending_key()) : pending_key();
   }
   return stop_.has_value();
 }
 
 void MergedCursor::PassDeletion() {
   --skips_left_;
-  const std::string* const gap_end = gaps_.EndOf(table_, next_pending_->first);
+  const std::string* const gap_end = gaps_.EndOf(table_, pending_key());
   if (gap_end == nullptr || !status().ok()) {
-    ++next_pending_;
+    next_pending_.Next();
   } else if (gap_end->starts_with(prefix_)) {
     SeekCommitted(*gap_end);
-    next_pending_ = pending_.InOrder(table_).lower_bound(HeadedView(*gap_end));
+    next_pending_ = pending_.InOrder(table_).From(*gap_end);
   } else {
     committed_ = nullptr;
-    next_pending_ = pending_end_;
+    next_pending_ = {};
   }
 }
 
 std::string_view MergedCursor::key() const {
-  return at_ == Source::kPending ? std::string_view(next_pending_->first) : committed_->key();
+  return at_ == Source::kPending ? pending_key() : committed_->key();
 }
 
 std::string_view MergedCursor::value() const {
-  return at_ == Source::kPending ? std::string_view(next_pending_->second->value) : committed_->value();
+  return at_ == Source::kPending ? std::string_view(next_pending_.change()->value) : committed_->value();
 }
 
 }  // namespace orrery::storage

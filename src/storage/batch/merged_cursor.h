@@ -44,8 +44,9 @@ class MergedCursor final : public Cursor {
     return committed_->Valid() && (!unchanged_until_ || committed_->key() < *unchanged_until_);
   }
   bool AtPendingEnd() const {
-    return next_pending_ == pending_end_ || !next_pending_->first.starts_with(prefix_);
+    return next_pending_.change() == nullptr || !pending_key().starts_with(prefix_);
   }
+  std::string_view pending_key() const { return next_pending_.change()->key; }
 
   const ScanCommitted scan_committed_;
   std::unique_ptr<Cursor> committed_;  // null if the batch deletes all the rest
@@ -53,8 +54,7 @@ class MergedCursor final : public Cursor {
   DeletedRanges& gaps_;
   const Table table_;
   const std::string prefix_;
-  PendingBatch::Ordered::const_iterator next_pending_;
-  PendingBatch::Ordered::const_iterator pending_end_;
+  ChangeOrder::Walk next_pending_;
   size_t skips_left_;
   Source at_ = Source::kNowhere;
   // While at_ is kCommitted: the batch changes nothing between the current key and this one, or the end.

@@ -60,7 +60,7 @@ void PendingBatch::Retract(Table table, std::string_view key, uint64_t hash) {
   const uint32_t id = IdOf(table, key, hash);
   const auto last = static_cast<uint32_t>(--used_);
   --Of(table).changes;
-  Of(table).order.erase(HeadedView(key));
+  Of(table).order.Erase(*entries_[id]);
   index_.Erase(hash, id);
   Recycle(&entries_[id]->value);
   if (id == last) return;
@@ -79,7 +79,7 @@ PendingBatch::Change& PendingBatch::Obtain(Table table, std::string_view key, ui
   PerTable& of = Of(table);
   if (found != HashIndex::kNone) {
     Change& change = *entries_[found];
-    if (change.deleted && !of.prefixes.empty()) of.order.emplace(change.key, &change);
+    if (change.deleted && !of.prefixes.empty()) of.order.Insert(&change);
     return change;
   }
 
@@ -92,7 +92,7 @@ PendingBatch::Change& PendingBatch::Obtain(Table table, std::string_view key, ui
   change.table = table;
   index_.Insert(hash, static_cast<uint32_t>(used_++));
   ++of.changes;
-  if (of.is_ordered) of.order.emplace(change.key, &change);
+  if (of.is_ordered) of.order.Insert(&change);
   return change;
 }
 
@@ -101,11 +101,11 @@ const PendingBatch::Change* PendingBatch::Find(Table table, std::string_view key
   return found == HashIndex::kNone ? nullptr : entries_[found].get();
 }
 
-const PendingBatch::Ordered& PendingBatch::InOrder(Table table) const {
+const ChangeOrder& PendingBatch::InOrder(Table table) const {
   PerTable& of = tables_[static_cast<size_t>(table)];
   if (!of.is_ordered) {
     for (uint32_t id = 0; id < used_; ++id) {
-      if (entries_[id]->table == table) of.order.emplace(entries_[id]->key, entries_[id].get());
+      if (entries_[id]->table == table) of.order.Insert(entries_[id].get());
     }
     of.is_ordered = true;
   }
@@ -116,11 +116,13 @@ void PendingBatch::DeletePrefix(Table table, std::string_view prefix, std::strin
   if (!end.empty() && end == prefix) return;
   std::string until = end.empty() ? PrefixEnd(prefix) : std::string(end);
   PerTable& of = Of(table);
-  auto change = InOrder(table).lower_bound(HeadedView(prefix));
-  for (; change != of.order.end() && IsBeforeEnd(change->first, until); change = of.order.erase(change)) {
-    change->second->deleted = true;
-    change->second->value.clear();
+  bool has_changes = false;
+  for (auto walk = InOrder(table).From(prefix); walk.change() && IsBeforeEnd(walk.change()->key, until);
+       walk.Next()) {
+    walk.change()->deleted = has_changes = true;
+    walk.change()->value.clear();
   }
+  if (has_changes) of.order.EraseRange(prefix, until);
   // Joins all ranges that overlap with the new one.
   std::string begin(prefix);
   auto range = of.prefixes.upper_bound(prefix);
@@ -157,7 +159,7 @@ void PendingBatch::Clear() {
     of.changes = 0;
     of.prefixes.clear();
     of.is_ordered = false;
-    of.order.clear();
+    of.order.Clear();
   }
   if (entries_.size() > kEntriesKept) {
     entries_.clear();

@@ -11,8 +11,8 @@
 
 #include "orrery/base/hash.h"
 #include "orrery/storage/row_store.h"
+#include "storage/batch/change_order.h"
 #include "storage/batch/hash_index.h"
-#include "storage/batch/headed_view.h"
 
 namespace orrery::storage {
 
@@ -34,16 +34,7 @@ std::string PrefixEnd(std::string_view prefix);
 /// Owned by one store and used on its thread. Entries are reused, so that it normally allocates nothing.
 class PendingBatch {
  public:
-  struct Change {
-    std::string key;
-    std::string value;
-    uint64_t hash = 0;
-    size_t deleted_bytes = 0;   ///< the size of the deleted value; 0 if it is unknown
-    mutable uint32_t note = 0;  ///< for the owner of the batch; it outlasts later changes of the key
-    Table table = Table::kRows;
-    bool deleted = false;
-  };
-  using Ordered = std::map<HeadedView, Change*, ByHeadAndText>;
+  using Change = PendingChange;
   /// Maps each prefix to the end of its deleted keys (empty: the end of the table). These ranges do not
   /// overlap, and none goes beyond its prefix.
   using Prefixes = std::map<std::string, std::string, std::less<>>;
@@ -73,9 +64,8 @@ class PendingBatch {
   const std::string* DeletedUntil(Table table, std::string_view key) const;
 
   const Prefixes& deleted_prefixes(Table table) const { return Of(table).prefixes; }
-  /// The table's changes, sorted by key, except those that DeletePrefix has undone. Iterators are valid until
-  /// the next DeletePrefix, Retract or Clear.
-  const Ordered& InOrder(Table table) const;
+  /// The table's changes, sorted by key, except those that DeletePrefix has undone.
+  const ChangeOrder& InOrder(Table table) const;
 
   /// Calls visit(const Change&) for each changed key. Without Retract, the keys come in the order of their
   /// first changes.
@@ -89,7 +79,7 @@ class PendingBatch {
     size_t changes = 0;
     Prefixes prefixes;
     bool is_ordered = false;
-    Ordered order;  // complete if is_ordered
+    ChangeOrder order;  // complete if is_ordered
   };
 
   PerTable& Of(Table table) { return tables_[static_cast<size_t>(table)]; }

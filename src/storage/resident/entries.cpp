@@ -55,23 +55,13 @@ bool Order::StepTo(const Wanted& wanted) {
 
 Order::Position Order::Seek(std::string_view key) {
   Position& at = last_used;
-  Wanted wanted{RankOf(table, key), key};
+  const Wanted wanted{RankOf(table, key), key};
   if (!StepTo(wanted)) {
     at = entries.lower_bound(wanted);
     if (at != entries.begin()) PrefetchBytes(*std::prev(at), 2 * kCacheLineBytes);
     if (at != entries.end()) PrefetchBytes(*at, 2 * kCacheLineBytes);
   }
-  // Tails may have misled the search. They have not if both neighbors are on the right side.
-  const auto is_misplaced = [&](RankedEntry entry, bool is_before) {
-    const bool tails_decided = entry.rank().head == wanted.rank.head && entry.rank().tail != wanted.rank.tail;
-    return tails_decided && (entry->key() < key) != is_before;
-  };
-  if ((at != entries.end() && is_misplaced(*at, false)) ||
-      (at != entries.begin() && is_misplaced(*std::prev(at), true))) {
-    wanted.trusts_tails = false;
-    at = entries.lower_bound(wanted);
-  }
-  return at;
+  return at = CheckedLowerBound(&entries, wanted, at);
 }
 
 Entries::~Entries() {

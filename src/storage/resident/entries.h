@@ -34,28 +34,9 @@ constexpr bool IsResident(Table table) {
 /// The entries of one table and slot, sorted by key, and what is known about the gaps between them. It has
 /// every entry with a value. It has other entries only where they mark the end of a gap.
 struct Order {
-  /// A key to search for.
-  struct Wanted {
-    Rank rank;
-    std::string_view key;
-    bool trusts_tails = true;
-  };
+  using Wanted = WantedKey<uint32_t>;
   /// REQUIRES: all keys begin with the order's slot.
-  struct ByKey {
-    using is_transparent = void;
-    bool operator()(RankedEntry a, RankedEntry b) const {
-      return a.rank().head != b.rank().head ? a.rank().head < b.rank().head : a->key() < b->key();
-    }
-    bool operator()(RankedEntry a, const Wanted& b) const {
-      return RanksDecide(a.rank(), b) ? a.rank() < b.rank : a->key() < b.key;
-    }
-    bool operator()(const Wanted& a, RankedEntry b) const {
-      return RanksDecide(b.rank(), a) ? a.rank < b.rank() : a.key < b->key();
-    }
-    static bool RanksDecide(Rank rank, const Wanted& wanted) {
-      return rank.head != wanted.rank.head || (wanted.trusts_tails && rank.tail != wanted.rank.tail);
-    }
-  };
+  using ByKey = ByRankAndKey<RankedEntry, uint32_t>;
   using Tree = absl::btree_set<RankedEntry, ByKey>;
   using Position = Tree::iterator;
 

@@ -6,22 +6,13 @@
 
 #include "orrery/base/big_endian.h"
 #include "orrery/storage/row_key.h"
+#include "storage/batch/rank.h"
 #include "storage/resident/entry.h"
 
 namespace orrery::storage::resident {
 
-/// Eight bytes that replace a key when a slot's keys are compared. Reading the key itself would be a cache
-/// miss.
-struct Rank {
-  /// The key with the lower head sorts first. For a row, this is its database and the start of its key's
-  /// hash.
-  uint32_t head = 0;
-  /// For a row, its tag and the start of its element. It orders the rows of one key. It may put rows of
-  /// different keys into the wrong order, if their heads are equal.
-  uint32_t tail = 0;
-
-  auto operator<=>(const Rank&) const = default;
-};
+/// All keys of an Order have the same slot, so their heads leave it out.
+using Rank = storage::Rank<uint32_t>;
 
 inline Rank RankOf(Table table, std::string_view key) {
   constexpr int kAboutASecond = 10;  // in bits
@@ -43,6 +34,7 @@ class RankedEntry {
   explicit RankedEntry(Entry* entry) : rank_(RankOf(entry->table(), entry->key())), entry_(entry) {}
 
   Rank rank() const { return rank_; }
+  std::string_view key() const { return entry_->key(); }
   operator Entry*() const { return entry_; }
   Entry* operator->() const { return entry_; }
 
