@@ -270,14 +270,30 @@ const Row& Transaction::GetIfAny(std::string_view row_key) {
   return touched != nullptr ? Lend(touched) : kNoRow;
 }
 
-bool Transaction::HasValue(std::string_view row_key) {
+// Empty if the row does not exist. nullopt if only Peek can tell what the command sees.
+std::optional<std::string_view> Transaction::ViewIfUntouched(std::string_view row_key) {
   MayTakeBreak();
-  if (shelf_ == nullptr && !touched_.contains(row_key) && !IsInScope(row_key)) {
-    if (context_.breaks != nullptr) context_.breaks->CountLookup(row_key);
-    const auto bytes = ViewRow(row_key);
-    if (bytes.ok() && (!*bytes || causality::SoleValue(**bytes))) return bytes->has_value();
-  }
+  if (shelf_ != nullptr || touched_.contains(row_key) || IsInScope(row_key)) return std::nullopt;
+  if (context_.breaks != nullptr) context_.breaks->CountLookup(row_key);
+  const auto bytes = ViewRow(row_key);
+  if (!bytes.ok() || (*bytes && (*bytes)->empty())) return std::nullopt;
+  return bytes->value_or("");
+}
+
+bool Transaction::HasValue(std::string_view row_key) {
+  if (const auto bytes = ViewIfUntouched(row_key); bytes && (bytes->empty() || causality::SoleValue(*bytes)))
+    return !bytes->empty();
   return Peek(row_key, /*may_be_stored=*/true).HasValue();
+}
+
+// Only one actor writes the chunks of a value, so a row has one cell.
+std::string_view Transaction::PeekChunk(std::string_view row_key) {
+  if (const auto bytes = ViewIfUntouched(row_key)) {
+    if (bytes->empty()) return {};
+    if (const auto payload = causality::SoleChunk(*bytes)) return *payload;
+  }
+  const Row& row = Peek(row_key, /*may_be_stored=*/true);
+  return row.empty() ? std::string_view() : row.cells.front().payload;
 }
 
 TouchedRow* Transaction::Find(std::string_view row_key, IfAbsent if_absent) {

@@ -207,6 +207,9 @@ class Transaction {
   const causality::Row& GetIfAny(std::string_view row_key);
   /// Whether the row shows a value. It usually copies nothing.
   bool HasValue(std::string_view row_key);
+  /// The payload of a row of a large string; empty if there is none. It usually copies nothing, and is valid
+  /// only until the next read or change.
+  std::string_view PeekChunk(std::string_view row_key);
   /// Whether the command sees just what the store has.
   bool is_untouched() const {
     return touched_.empty() && shelf_ == nullptr && scopes_.empty() && attached_ == nullptr;
@@ -392,6 +395,7 @@ class Transaction {
   std::span<const EncodedRows::KeyAndRow> AttachedUnder(std::string_view prefix) const;
   /// An attached or stored row.
   Result<std::optional<std::string_view>> ViewRow(std::string_view row_key) const;
+  std::optional<std::string_view> ViewIfUntouched(std::string_view row_key);
   bool IsInScope(std::string_view row_key) const {
     return !scopes_.empty() && scopes_.Contains(row_key) && !FindAttached(row_key);
   }

@@ -44,10 +44,8 @@ void WriteRegisters(StringKey* key, const HyperLogLog& registers) {
 
 // Returns whether the key has changed, or nullopt if it takes AddToRegisters.
 std::optional<bool> AddToText(const CommandContext& context, StringKey* key) {
-  std::optional<std::string_view> text = key->Peek();
-  const std::vector<std::string> siblings =
-      !text && key->type() == KeyType::kString ? key->Siblings() : std::vector<std::string>();
-  if (siblings.size() == 1) text = siblings.front();
+  std::string scratch;
+  const std::optional<std::string_view> text = key->SoleSibling(&scratch);
   if (!text || !HyperLogLog::LooksLikeOne(*text) || context.argc() == 2) return std::nullopt;
   types::HyperLogLogEditor editor(*text);
   for (size_t i = 2; i < context.argc(); ++i) {
@@ -102,7 +100,8 @@ std::optional<uint64_t> CountOfSketch(std::string_view value) {
 }
 
 void PfCount(CommandContext& context) {
-  const auto value = context.argc() == 2 ? KeyAt(context, 1).Peek() : std::nullopt;
+  std::string scratch;
+  const auto value = context.argc() == 2 ? KeyAt(context, 1).SoleSibling(&scratch) : std::nullopt;
   if (const auto count = value ? CountOfSketch(*value) : std::nullopt) {
     context.CountLookup(true);
     return context.reply.Integer(static_cast<int64_t>(*count));

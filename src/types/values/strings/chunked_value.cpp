@@ -171,10 +171,9 @@ std::string ChunkedValue::ChunkKey(uint64_t index) const {
   return key;
 }
 
-// Empty if there is no such row. Only one actor writes the chunks of a value, so a row has one cell.
+// See Transaction::PeekChunk.
 std::string_view ChunkedValue::PayloadAt(uint64_t index) const {
-  const Row& row = transaction_.Get(ChunkKey(index));
-  return row.empty() ? std::string_view() : row.cells.front().payload;
+  return transaction_.PeekChunk(ChunkKey(index));
 }
 
 // The chunk's own index, unless it lies in a run that begins earlier.
@@ -287,6 +286,7 @@ void ChunkedValue::SplitRun(uint64_t index) {
 }
 
 void ChunkedValue::WriteChunk(uint64_t index, uint64_t offset, std::string_view bytes) {
+  transaction_.Get(ChunkKey(index));  // the row will change, so the store is asked for it only once
   if (const uint64_t row = RowOfChunk(index); ChunksIn(PayloadAt(row)) > 1) SplitRun(row);
   const std::string_view old = PayloadAt(index);
   if (old.empty()) return AddRow(index, EncodeChunk({offset, bytes}));

@@ -77,6 +77,13 @@ std::optional<std::string_view> StringKey::Peek() const {
   return is_alive ? std::optional(expiring->value) : std::nullopt;
 }
 
+std::optional<std::string_view> StringKey::SoleSibling(std::string* scratch) const {
+  if (const auto value = Peek()) return value;
+  if (type() != KeyType::kString || std::ranges::count(row().cells, CellKind::kValue, &Cell::kind) > 1)
+    return std::nullopt;
+  return Show(scratch);
+}
+
 std::string StringKey::Value() const {
   return Read(0, UINT64_MAX);
 }
