@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "commands/command_harness.h"
+#include "orrery/rdb/export_format.h"
+#include "orrery/replication/internal_request.h"
 
 namespace orrery::commands {
 namespace {
@@ -130,6 +132,34 @@ TEST(LargeCallsTest, FewButLongElementsComeInPages) {
   harness.Run("ZADD z 1 a 2 b 3 -" + tail);
   for (const std::string scan : {"HSCAN h", "SSCAN s", "ZSCAN z"})
     EXPECT_FALSE(harness.Run(scan + " 0 COUNT 1").starts_with("[\"0\"")) << scan;
+}
+
+// A walk of keys seeks past each of these.
+TEST(LargeCallsTest, KeysWithLargeRowsAreListedOnce) {
+  const std::string large(20'000, 'x');
+  CommandHarness harness;
+  for (const std::string number : {"1", "2", "3"}) {
+    harness.Run("SET {t}whole" + number + " " + large);
+    harness.Run("SETRANGE {t}chunks" + number + " 500000 " + large);
+    harness.Run("HSET {t}hash" + number + " a " + large + " b " + large);
+  }
+  EXPECT_TRUE(harness.RunArgs(std::vector<std::string_view>{"KEYS", "*"}).starts_with("*9\r\n"));
+}
+
+// The export asks this to choose its format.
+TEST(LargeCallsTest, ExpiringFieldIsFoundBehindManyExpiringKeys) {
+  replication::Request question;
+  question.slot = SlotOf("t");
+  BeginInternalRequest(replication::InternalRequest::kExport, &question);
+  question.args.Append("0");
+  question.args.Append(std::to_string(static_cast<int>(rdb::ExportFormat::kAuto)));
+  CommandHarness harness;
+  harness.Run("HSET {t} field value");
+  const std::string no = harness.Execute(question);
+  for (int i = 0; i < 5000; ++i) harness.Run("SET {t}" + std::to_string(i) + " v EX 100");
+  EXPECT_EQ(harness.Execute(question), no);
+  harness.Run("HEXPIRE {t} 200 FIELDS 1 field");
+  EXPECT_NE(harness.Execute(question), no);
 }
 
 // Scores are added up in the order of the sources, the smallest first.

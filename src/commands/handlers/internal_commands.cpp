@@ -36,16 +36,22 @@ struct KeyFilter {
 bool IsWanted(CommandContext& context, const KeyFilter& filter, const std::string& key) {
   if (filter.pattern != "*" && !GlobMatches(filter.pattern, key)) return false;
   const types::KeyType type = types::KeyView(&context.transaction, context.db(), key).type();
+  context.transaction.ForgetReads();  // a page may have a thousand large strings
   return type != types::KeyType::kNone && (!filter.type || Is(*filter.type, types::TypeName(type)));
 }
 
 bool SlotHasExpiringField(storage::Transaction* transaction) {
   if (!transaction->MayHaveCollections()) return false;
-  for (auto cursor = transaction->ScanDerived(storage::Table::kExpiry, "", ""); cursor->Valid();
-       cursor->Next()) {
-    const auto entry = storage::ParseExpiryKey(cursor->key());
-    const auto row = entry ? storage::ParseRowKey(entry->row_key) : std::nullopt;
-    if (row && row->tag == RowTag::kHash) return true;
+  constexpr size_t kEntriesAtOnce = 2048;
+  for (std::string from; transaction->status().ok(); transaction->TakeBreak()) {
+    const auto cursor = transaction->ScanDerived(storage::Table::kExpiry, "", from);
+    for (size_t count = 0; count < kEntriesAtOnce && cursor->Valid(); ++count, cursor->Next()) {
+      const auto entry = storage::ParseExpiryKey(cursor->key());
+      const auto row = entry ? storage::SplitRowKey(entry->row_key) : std::nullopt;
+      if (row && row->tag == RowTag::kHash) return true;
+    }
+    if (!cursor->Valid()) break;
+    from = cursor->key().substr(storage::kSlotPrefixBytes);
   }
   return false;
 }

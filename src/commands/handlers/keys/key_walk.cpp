@@ -13,6 +13,7 @@ namespace {
 
 // After this many rows of one key, a scan seeks past the key instead of stepping through it.
 constexpr size_t kRowsPassedMax = 16;
+constexpr size_t kBytesPerRow = 512;  // a larger row counts as several
 // A recount blocks the loop, for about a millisecond per 2,000 keys.
 constexpr uint64_t kRecountedKeysMax = 50'000;
 
@@ -24,17 +25,22 @@ void CheckKeyCount(storage::Transaction* transaction, uint8_t db, uint64_t seen)
   if (Status s = storage::CheckWalk({seen}, {counted}); !s.ok()) transaction->Fail(std::move(s));
 }
 
-// Calls visit for each key that has rows, from `order` on, until it returns false.
+// The rows that follow a value in chunks are the largest of all.
+size_t WeightOf(const storage::Transaction::ShownRow& shown) {
+  if (shown.row == nullptr) return 1 + shown.value.size() / kBytesPerRow;
+  return shown.row->HasChunkedValue() ? kRowsPassedMax + 1 : 1 + shown.row->PayloadBytes() / kBytesPerRow;
+}
+
+// Calls visit for each key that has a row with a value, from `order` on, until it returns false.
 template <typename Visit>
 void VisitKeys(storage::Transaction* transaction, uint8_t db, uint64_t order, const Visit& visit) {
-  uint64_t keys_with_value = 0;  // only these are counted
+  uint64_t keys = 0;
   bool has_stopped = false;
   for (std::string from = storage::OrderPrefix(db, order); !from.empty();) {
     const std::string at = std::exchange(from, {});
     std::string key_prefix;
     size_t rows = 0;
-    bool has_value = false;
-    transaction->Scan(storage::DbPrefix(db), at, [&](std::string_view row_key, const causality::Row& row) {
+    transaction->ScanShown(storage::DbPrefix(db), at, [&](std::string_view row_key, const auto& shown) {
       if (key_prefix.empty() || !row_key.starts_with(key_prefix)) {
         auto parsed = storage::ParseRowKey(row_key);
         if (!parsed) return true;
@@ -42,18 +48,15 @@ void VisitKeys(storage::Transaction* transaction, uint8_t db, uint64_t order, co
         if (has_stopped) return false;
         key_prefix = row_key.substr(0, storage::KeyPrefixSize(row_key));
         rows = 0;
-        has_value = false;
+        ++keys;
       }
-      if (!has_value && row.HasValue()) {
-        has_value = true;
-        ++keys_with_value;
-      }
-      if (++rows <= kRowsPassedMax || !has_value) return true;
+      rows += WeightOf(shown);
+      if (rows <= kRowsPassedMax) return true;
       from = storage::AfterKey(key_prefix);
       return false;
     });
   }
-  if (order == 0 && !has_stopped) CheckKeyCount(transaction, db, keys_with_value);
+  if (order == 0 && !has_stopped) CheckKeyCount(transaction, db, keys);
 }
 
 }  // namespace
