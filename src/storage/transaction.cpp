@@ -290,6 +290,7 @@ bool Transaction::HasValue(std::string_view row_key) {
 std::string_view Transaction::PeekChunk(std::string_view row_key) {
   if (const auto bytes = ViewIfUntouched(row_key)) {
     if (bytes->empty()) return {};
+    CountBytes(bytes->size());  // it may have come from the disk
     if (const auto payload = causality::SoleChunk(*bytes)) return *payload;
   }
   const Row& row = Peek(row_key, /*may_be_stored=*/true);

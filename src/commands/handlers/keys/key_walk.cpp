@@ -25,10 +25,11 @@ void CheckKeyCount(storage::Transaction* transaction, uint8_t db, uint64_t seen)
   if (Status s = storage::CheckWalk({seen}, {counted}); !s.ok()) transaction->Fail(std::move(s));
 }
 
-// The rows that follow a value in chunks are the largest of all.
-size_t WeightOf(const storage::Transaction::ShownRow& shown) {
-  if (shown.row == nullptr) return 1 + shown.value.size() / kBytesPerRow;
-  return shown.row->HasChunkedValue() ? kRowsPassedMax + 1 : 1 + shown.row->PayloadBytes() / kBytesPerRow;
+// How costly the key's next rows may be, judging by this one. Chunks are the largest of all.
+size_t WeightOf(const storage::Transaction::ShownRow& shown, bool is_element) {
+  if (shown.row != nullptr && shown.row->HasChunkedValue()) return kRowsPassedMax + 1;
+  const size_t bytes = shown.row != nullptr ? shown.row->PayloadBytes() : shown.value.size();
+  return 1 + (is_element ? bytes / kBytesPerRow : 0);
 }
 
 // Calls visit for each key that has a row with a value, from `order` on, until it returns false.
@@ -50,7 +51,7 @@ void VisitKeys(storage::Transaction* transaction, uint8_t db, uint64_t order, co
         rows = 0;
         ++keys;
       }
-      rows += WeightOf(shown);
+      rows += WeightOf(shown, /*is_element=*/row_key.size() > key_prefix.size() + 1);
       if (rows <= kRowsPassedMax) return true;
       from = storage::AfterKey(key_prefix);
       return false;

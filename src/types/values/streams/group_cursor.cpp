@@ -138,7 +138,7 @@ std::optional<uint64_t> GroupCursor::EntriesReadAfter(const std::vector<StreamId
   const bool has_merged = marks_.size() > 1 || (!ids.empty() && ids.front() <= last);
   std::optional<uint64_t> read = has_merged ? std::nullopt : position().entries_read;
   // Counting goes on only if no entry between the last one and the next has been trimmed or deleted.
-  if (!ids.empty() && read && !stream_.Find(last) && last < stream_.FirstId()) read.reset();
+  if (!ids.empty() && read && !stream_.Contains(last) && last < stream_.FirstId()) read.reset();
   const auto counts_on = [&](size_t next) {
     return read && *read < state.entries_added && (next == 0 ? last : ids[next - 1]) > state.max_deleted_id;
   };

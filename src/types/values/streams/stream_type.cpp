@@ -185,7 +185,7 @@ std::optional<StreamId> StreamKey::Append(std::optional<uint64_t> ms, std::optio
 }
 
 bool StreamKey::Erase(StreamId id) {
-  if (!Find(id)) return false;
+  if (!Contains(id)) return false;
   StreamState state = State();
   state.max_deleted_id = std::max(state.max_deleted_id, id);
   SetState(state);
