@@ -32,7 +32,8 @@ orrery_module(replication
     coordinator/home_reads.cpp coordinator/key_event_queue.cpp
     coordinator/change_feed.cpp coordinator/request_rows.cpp coordinator/slot_holds.cpp
     coordinator/receipts.cpp coordinator/reply_search.cpp
-    coordinator/recent_expiries.cpp coordinator/coordinator_in_place.cpp coordinator/guesser.cpp
+    coordinator/recent_expiries.cpp coordinator/coordinator_in_place.cpp
+    coordinator/coordinator_blocking.cpp coordinator/guesser.cpp
     coordinator/event_packer.cpp coordinator/execution.cpp coordinator/long_commands.cpp coordinator/watched_keys.cpp
     transactions/attempt_leader.cpp transactions/commit_record.cpp transactions/record_index.cpp
     transactions/record_recovery.cpp transactions/transaction_runner.cpp transactions/in_place_attempt.cpp

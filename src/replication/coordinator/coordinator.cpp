@@ -312,10 +312,7 @@ void Coordinator::ExpireQueue(CoordinatedSlot* slot, uint64_t now_us) {
 void Coordinator::Run(CoordinatedSlot* slot, PendingPtr pending, Apply apply) {
   // As in Redis, a waiting reader gets a new entry even if the very next command removes it.
   const bool may_remove = pending->request.traits.writes || pending->request.step;
-  if (!blocked_.empty() && may_remove && AnswerReaders(slot) && !CanRun(slot, *pending)) {
-    to_visit_.Insert(slot->id);  // a reader has found damaged rows
-    return slot->queue.push_front(std::move(pending));
-  }
+  if (!blocked_.empty() && may_remove && TryWaitForReaders(slot, &pending)) return;
   if (!Prepare(&pending)) return;
   const Request& request = pending->request;
   if (!runner_.Execute(slot, std::move(pending), &batch_[batch_size_])) {
@@ -474,89 +471,6 @@ bool Coordinator::TryHandOver(CoordinatedSlot* slot, PendingPtr* pending) {
   };
   hand_over_(*ahead, MakePending(Request(request), std::move(on_response)), deadline_us);
   return true;
-}
-
-// ---- blocking commands ----
-
-void Coordinator::Block(PendingPtr pending) {
-  // A graceful stop does not wait for blocked requests.
-  completions_.Withdraw();
-  const uint64_t now_us = context_.clock->MonotonicUs();
-  // Answer before the deadline, so that the sender does not time out.
-  const uint64_t until_us =
-      now_us + context_.TimeLeftUs(pending->request, pending->deadline_us, now_us) * 5 / 6;
-  const bool is_lost = IsLostEntry(pending->request.entry);
-  blocked_.Block(std::move(pending), is_lost ? BlockedRequests::kLost : until_us, *context_.executor);
-}
-
-// Each client of a dead node would otherwise be woken in turn, and hold up its queue.
-bool Coordinator::IsLostEntry(NodeId entry) const {
-  return entry && !context_.InReach(entry) && !ORRERY_MUTATION("clients-of-dead-nodes-stay-in-line");
-}
-
-void Coordinator::TouchBlocked(const Execution& applied) {
-  applied.packed != nullptr ? blocked_.Touch(applied.slot->id)
-                            : blocked_.Touch(applied.event, context_.observer);
-}
-
-void Coordinator::WakeBlocked(CoordinatedSlot* slot) {
-  if (!blocked_.IsTouched(slot->id) || context_.IsOccupied(slot->id)) return;
-  for (const Request* request : blocked_.Candidates(slot->id)) {
-    ORRERY_MARK("blocked request checked");
-    std::string reply = runner_.DryRun(*slot, *request);
-    if (reply.empty()) continue;
-    ORRERY_MARK("blocked request called");
-    if (reply == Request::kRunUnblocked) {
-      RunUnblocked(slot, blocked_.Unblock(slot->id, request->place));
-    } else {
-      FinishBlocked(blocked_.Wake(slot->id, request->place, context_.clock->MonotonicUs()), std::move(reply));
-    }
-  }
-}
-
-// Leaves the other blocked requests to WakeBlocked. Returns whether it has answered any.
-bool Coordinator::AnswerReaders(CoordinatedSlot* slot) {
-  if (!blocked_.MayHaveNewEntries(slot->id) || ORRERY_MUTATION("readers-woken-after-a-removal")) return false;
-  bool has_answered = false;
-  for (const Request* request : blocked_.CandidatesForNewEntries(slot->id)) {
-    if (runner_.DryRun(*slot, *request) != Request::kRunUnblocked) continue;
-    RunUnblocked(slot, blocked_.Unblock(slot->id, request->place));
-    has_answered = true;
-  }
-  return has_answered;
-}
-
-// The request had its read quorum before it was blocked. If it cannot run now, its sender asks again.
-void Coordinator::RunUnblocked(CoordinatedSlot* slot, PendingPtr pending) {
-  pending->begun_us = context_.clock->MonotonicUs();
-  pending->deadline_us = context_.DeadlineUs(pending->request, pending->begun_us);
-  pending->probe_id = 0;
-  if (!CanRun(slot, *pending) || holds().IsHeld(slot->id)) return FinishBlocked(std::move(pending), {});
-  ORRERY_MARK("blocked reader answered by its coordinator");
-  completions_.Open();
-  if (!ORRERY_MUTATION("readers-leave-their-slot-idle")) busy_.Insert(slot->id);
-  auto execution = std::make_unique<Execution>();
-  if (runner_.Execute(slot, std::move(pending), &execution)) runner_.Complete(execution.get());
-}
-
-// A new coordinator does not know our blocked requests. An empty reply makes their senders ask again there.
-void Coordinator::RedirectBlocked() {
-  for (const SlotId id : blocked_.slots()) {
-    if (CoordinatorInReach(context_, id) == context_.self.node) continue;
-    ORRERY_MARK("blocked requests sent to another coordinator");
-    for (PendingPtr& pending : blocked_.LeaveAll(id)) FinishBlocked(std::move(pending), {});
-  }
-}
-
-void Coordinator::ExpireBlocked(uint64_t now_us) {
-  for (PendingPtr& pending : blocked_.TakeLate(now_us)) FinishBlocked(std::move(pending), {});
-  for (const SlotId id : blocked_.slots()) {
-    if (blocked_.IsTouched(id)) to_visit_.Insert(id);
-  }
-}
-
-void Coordinator::FinishBlocked(PendingPtr pending, std::string reply) {
-  if (pending) completions_.Add(std::move(pending), {Outcome::kReply, std::move(reply)});
 }
 
 }  // namespace orrery::replication

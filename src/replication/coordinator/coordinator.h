@@ -217,8 +217,9 @@ class Coordinator final {
   void Block(PendingPtr pending);
   void TouchBlocked(const Execution& applied);
   void WakeBlocked(CoordinatedSlot* slot);
-  bool AnswerReaders(CoordinatedSlot* slot);
-  void RunUnblocked(CoordinatedSlot* slot, PendingPtr pending);
+  bool TryWaitForReaders(CoordinatedSlot* slot, PendingPtr* write);
+  void QueueReadersFirst(CoordinatedSlot* slot, PendingQueue* readers);
+  void RunUnblocked(CoordinatedSlot* slot, PendingPtr pending, PendingQueue* put_off);
   bool IsLostEntry(NodeId entry) const;
   void RedirectBlocked();
   void ExpireBlocked(uint64_t now_us);

@@ -25,8 +25,46 @@ class StreamScenario : public testing::Test {
     return read;
   }
 
-  Scenario s_{WithStreams()};
+  explicit StreamScenario(const Options& options = WithStreams()) : s_(options) {}
+
+  Scenario s_;
 };
+
+// Each read is heavy here.
+class HeavyReaderScenario : public StreamScenario {
+ protected:
+  static constexpr size_t kReaders = 20;
+  static Options WithASmallShare() {
+    Options options = WithStreams();
+    options.shard.read_share_rows = 2;
+    return options;
+  }
+
+  HeavyReaderScenario() : StreamScenario(WithASmallShare()) {
+    for (size_t i = 0; i < kReaders; ++i) reads_.push_back(StartReader(i % 2 == 0 ? s_.home(0) : s_.away(0)));
+  }
+  void ExpectAllHaveTheEntry() {
+    s_.RunFor(100'000);
+    for (const Call* read : reads_)
+      EXPECT_EQ(IdsInReadReply(read->reply.value_or("*0\r\n"), s_.Key('v')), std::vector<std::string>{"1-0"});
+    s_.Settle();
+  }
+
+  std::vector<const Call*> reads_;
+};
+
+TEST_F(HeavyReaderScenario, ReadersTakeTurns) {
+  const uint64_t at_once = Times("blocked reader answered by its coordinator");
+  s_.Do(s_.home(0), 'v', "XADD", {"1", "f", "v"});
+  ExpectAllHaveTheEntry();
+  EXPECT_LT(Times("blocked reader answered by its coordinator") - at_once, kReaders / 2);
+}
+
+TEST_F(HeavyReaderScenario, RemovalWaitsForAllReaders) {
+  s_.Send(s_.home(0), 'v', "XADD", {"1", "last", "words"});
+  EXPECT_EQ(s_.Do(s_.home(0), 'v', "DEL"), ":1\r\n");
+  ExpectAllHaveTheEntry();
+}
 
 TEST_F(StreamScenario, WaitingReaderGetsAnEntryThatTheNextCommandRemoves) {
   const Call* read = StartReader(s_.away(0));
