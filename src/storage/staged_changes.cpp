@@ -37,7 +37,7 @@ class StagedChanges::Overlay final : public BufferedRowStore {
     DeletePrefix(table, prefix, {});
   }
 
-  const PendingBatch::Change* FindRow(std::string_view stored_key) {
+  const PendingChange* FindRow(std::string_view stored_key) {
     return pending().Find(Table::kRows, stored_key, HashRow(Table::kRows, stored_key));
   }
 
@@ -169,7 +169,7 @@ Status StagedChanges::RemoveWithoutEnd(const causality::ScopeRemoval& scope,
 void StagedChanges::KeepSparedPasts(const causality::ScopeRemoval& scope) {
   for (const std::string& spared : scope.spared) {
     const std::string key = WithSlot(slot_, scope.prefix + spared);
-    const PendingBatch::Change* const change = view_->FindRow(key);
+    const PendingChange* const change = view_->FindRow(key);
     if (change != nullptr && change->deleted && change->note != 0) view_->Delete(Table::kRows, key);
   }
 }

@@ -6,7 +6,7 @@
 
 namespace orrery::storage {
 
-/// A few bytes that stand in for a key in a large sorted tree. Reading the key itself would be a cache miss
+/// A few bytes that represent a key in a large sorted tree. Reading the key itself would be a cache miss
 /// at each level.
 template <typename Word>
 struct Rank {
