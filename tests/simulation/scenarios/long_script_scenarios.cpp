@@ -79,6 +79,23 @@ TEST_F(BusyScriptScenario, EndsWithItsEntryNode) {
   EXPECT_EQ(Await(Send(home(2), {"GET", key_})), "$-1\r\n");
 }
 
+// Regression: the client got BUSY from the second coordinator, although the first had applied the write.
+TEST_F(BusyScriptScenario, RepeatedWriteThatMeetsItHasAnUnknownOutcome) {
+  const size_t first = home(0), second = home(1);
+  const uint64_t events = ShardOf(first).stats().events_made;
+  const Call* write = Send(home(2), {"SET", key_, "v"});
+  while (ShardOf(first).stats().events_made == events) ASSERT_TRUE(cluster().Step());
+  cluster().CrashNode(first, SIZE_MAX, 1000);
+  const uint64_t repeated = Times("request tried elsewhere after its coordinator was lost");
+  RunFor(50'000);
+  const Call* script = Send(second, {"EVAL", kEndless, "1", key_});
+  const std::string reply = Await(write);
+  EXPECT_TRUE(reply.starts_with("-UNKNOWN")) << reply;
+  EXPECT_GT(Times("request tried elsewhere after its coordinator was lost"), repeated);
+  EXPECT_EQ(Await(Send(second, {"SCRIPT", "KILL"})), "+OK\r\n");
+  EXPECT_TRUE(Await(script).starts_with("-ERR Script killed by user"));
+}
+
 class SlowBusyScriptScenario : public BusyScriptScenario {
  protected:
   SlowBusyScriptScenario() : BusyScriptScenario(50'000) {}
