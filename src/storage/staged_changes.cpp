@@ -1,6 +1,7 @@
 #include "storage/staged_changes.h"
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 
 #include "orrery/base/marks.h"
@@ -26,6 +27,15 @@ class StagedChanges::Overlay final : public BufferedRowStore {
   void Delete(Table table, std::string_view key) override {
     if (pending().Find(table, key, HashRow(table, key)) != nullptr) passed_.emplace_back(table, key);
     BufferedRowStore::Delete(table, key);
+  }
+
+  void DeletePrefix(Table table, std::string_view prefix, std::string_view end) override {
+    for (auto walk = pending().InOrder(table).From(prefix); walk.change() != nullptr; walk.Next()) {
+      const std::string& key = walk.change()->key;
+      if (!key.starts_with(prefix) || (!end.empty() && key >= end)) break;
+      if (!ORRERY_MUTATION("undone-changes-stay")) passed_.emplace_back(table, key);
+    }
+    BufferedRowStore::DeletePrefix(table, prefix, end);
   }
 
   // A script may have put a million keys there, and each of these changes is undone.
@@ -80,7 +90,7 @@ class StagedChanges::Overlay final : public BufferedRowStore {
   Status Write(const PendingBatch& /*batch*/, Durability /*durability*/) override { return NeverCommitted(); }
 
   const RowStore& base_;
-  std::vector<std::pair<Table, std::string>> passed_;
+  std::deque<std::pair<Table, std::string>> passed_;
 };
 
 StagedChanges::StagedChanges(const RowStore& store, RowObserver* observer, SlotId slot,

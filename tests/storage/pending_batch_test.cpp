@@ -52,6 +52,20 @@ TEST(PendingBatchTest, ClearFreesTheMemoryOfLargeValues) {
   EXPECT_LE(batch.Find(Table::kRows, "k", hash)->value.capacity(), 512u);
 }
 
+// Staged changes count only their current values toward the limit of a transaction.
+TEST(PendingBatchTest, ChangeFreesTheMemoryOfItsEarlierValue) {
+  PendingBatch batch;
+  const uint64_t hash = HashRow(Table::kRows, "k");
+  const auto capacity_after = [&](const auto& change) {
+    batch.PutOwned(Table::kRows, "k", hash, std::string(1 << 20, 'x'));
+    change();
+    return batch.Find(Table::kRows, "k", hash)->value.capacity();
+  };
+  EXPECT_LE(capacity_after([&] { batch.Put(Table::kRows, "k", hash, "small"); }), 512u);
+  EXPECT_LE(capacity_after([&] { batch.Delete(Table::kRows, "k", hash); }), 512u);
+  EXPECT_LE(capacity_after([&] { batch.DeletePrefix(Table::kRows, "k"); }), 512u);
+}
+
 TEST(PendingBatchTest, RetractLeavesTheOtherChanges) {
   PendingBatch batch;
   std::map<std::string, std::string> expected;

@@ -10,6 +10,7 @@
 #include "orrery/types/derived_index.h"
 #include "orrery/types/element.h"
 #include "orrery/types/string_type.h"
+#include "storage/batch/buffered_row_store.h"
 #include "storage/staged_changes.h"
 #include "types/test_slot.h"
 
@@ -169,6 +170,19 @@ TEST_F(StagingTypeTest, RowCountsOnceHoweverOftenItChanges) {
     EXPECT_EQ(bytes_after(put), once);
     transaction.RemoveScope(storage::TagPrefix(0, "key", storage::RowTag::kHash));
     EXPECT_LT(bytes_after([](const CollectionKey&) {}), once - 1000);
+  });
+}
+
+TEST_F(StagingTypeTest, RowsOfARemovedKeyLeaveNothing) {
+  constexpr size_t kFields = 100;
+  staged_.Run([](Transaction& transaction) {
+    for (size_t i = 0; i < 20 * kFields; ++i) {
+      if (i % kFields == 0) Hash(transaction).Remove();
+      Hash(transaction).Put(std::to_string(i), "v");
+      Stage(transaction);
+    }
+    const auto& view = dynamic_cast<const storage::BufferedRowStore&>(transaction.store_before());
+    EXPECT_LT(view.pending().capacity(), 3 * kFields);
   });
 }
 

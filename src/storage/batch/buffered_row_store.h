@@ -20,7 +20,7 @@ class BufferedRowStore : public RowStore {
   void PutOwned(Table table, std::string_view key, std::string value) final;
   void Delete(Table table, std::string_view key) override;
   void DeleteOfSize(Table table, std::string_view key, size_t value_bytes) final;
-  void DeletePrefix(Table table, std::string_view prefix, std::string_view end) final;
+  void DeletePrefix(Table table, std::string_view prefix, std::string_view end) override;
   std::unique_ptr<Cursor> ScanPart(Table table, std::string_view prefix, std::string_view from,
                                    size_t skips_max) const final;
   bool HasPending() const final { return !pending_.empty(); }

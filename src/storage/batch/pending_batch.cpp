@@ -35,7 +35,11 @@ std::string PrefixEnd(std::string_view prefix) {
 void PendingBatch::Put(Table table, std::string_view key, uint64_t hash, std::string_view value) {
   Change& change = Obtain(table, key, hash);
   change.deleted = false;
-  change.value.assign(value);
+  if (change.value.capacity() > kStringBytesKept + 2 * value.size()) {
+    std::string(value).swap(change.value);  // frees the memory of a much larger value
+  } else {
+    change.value.assign(value);
+  }
   value_bytes_ += value.size();
 }
 
@@ -52,7 +56,7 @@ void PendingBatch::Delete(Table table, std::string_view key, uint64_t hash, size
   Change& change = Obtain(table, key, hash);
   change.deleted = true;
   change.deleted_bytes = value_bytes;
-  change.value.clear();
+  Recycle(&change.value);
 }
 
 // The last entry in use fills the hole.
@@ -120,7 +124,7 @@ void PendingBatch::DeletePrefix(Table table, std::string_view prefix, std::strin
   for (auto walk = InOrder(table).From(prefix); walk.change() && IsBeforeEnd(walk.change()->key, until);
        walk.Next()) {
     walk.change()->deleted = has_changes = true;
-    walk.change()->value.clear();
+    Recycle(&walk.change()->value);
   }
   if (has_changes) of.order.EraseRange(prefix, until);
   // Joins all ranges that overlap with the new one.
