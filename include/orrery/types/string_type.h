@@ -38,7 +38,7 @@ class StringKey : public KeyView {
   /// The same for the usual string, without decoding its row. The result is valid until the transaction's
   /// next use. nullopt says nothing about the key.
   std::optional<std::string_view> Peek() const;
-  /// Like Peek, or else like Show. nullopt if the key is no string, or has several siblings.
+  /// Like Peek, or else like Show. nullopt if the key is no string, is in chunks, or has several siblings.
   std::optional<std::string_view> SoleSibling(std::string* scratch) const;
   std::string Value() const;
   /// 0 if the key does not exist.

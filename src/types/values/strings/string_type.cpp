@@ -79,7 +79,8 @@ std::optional<std::string_view> StringKey::Peek() const {
 
 std::optional<std::string_view> StringKey::SoleSibling(std::string* scratch) const {
   if (const auto value = Peek()) return value;
-  if (type() != KeyType::kString || std::ranges::count(row().cells, CellKind::kValue, &Cell::kind) > 1)
+  if (type() != KeyType::kString || ChunkedCell() != nullptr ||
+      std::ranges::count(row().cells, CellKind::kValue, &Cell::kind) > 1)
     return std::nullopt;
   return Show(scratch);
 }
