@@ -54,6 +54,7 @@ class PendingRequest {
 
   // At the coordinator, until it runs.
   uint8_t answers_needed = 0;  ///< R - 1 if it reads
+  bool was_blocked = false;    ///< a reader whose entries have come
   uint32_t frees_bytes = 0;    ///< set if it must keep up with the slot's writers
   uint64_t begun_us = 0;       ///< when the entry node sent it, or when it arrived
   uint64_t deadline_us = 0;

@@ -171,7 +171,7 @@ bool IsTransactionTooLarge(const Response& response);
 /// For a command or transaction that writes more than the disk has room for.
 Response NoRoomFor(size_t bytes_max);
 bool IsNoRoom(const Response& response);
-/// Whether this is a refusal that another coordinator, or an earlier try, need not have given.
+/// Whether this is a failure or an error. An earlier try at another coordinator need not have met it.
 bool MayDenyAnEarlierTry(const Response& response);
 inline constexpr size_t kRequestBytesMax = size_t{2} << 30;
 /// For a request that is too large, with the rows that it needs of other slots.

@@ -339,7 +339,9 @@ bool Coordinator::Prepare(PendingPtr* pending) {
     completions_.Finish(std::move(*pending), {Outcome::kDiskError, disk_error_});
     return false;
   }
-  if (TryGiveBack(pending)) return false;
+  // A removal would overtake a reader that has waited for its entries.
+  const bool must_stay = (*pending)->was_blocked && !ORRERY_MUTATION("put-off-readers-given-back");
+  if (!must_stay && TryGiveBack(pending)) return false;
   if (!holds().empty() && holds().MustWait(request)) {
     parked_[request.slot].push_back(std::move(*pending));
     return false;

@@ -81,12 +81,16 @@ void Coordinator::RunUnblocked(CoordinatedSlot* slot, PendingPtr pending, Pendin
   pending->begun_us = context_.clock->MonotonicUs();
   pending->deadline_us = context_.DeadlineUs(pending->request, pending->begun_us);
   pending->probe_id = 0;
-  // The time that it was blocked must not make it too old to run.
-  if (pending->request.sent_ms != 0) pending->request.sent_ms = context_.NowMs();
-  if (!CanRun(slot, *pending) || holds().IsHeld(slot->id)) return FinishBlocked(std::move(pending), {});
+  pending->was_blocked = true;
+  // The reader before it may be taking a break.
+  const bool is_paused =
+      context_.IsPaused(slot->id) && !ORRERY_MUTATION("paused-reader-sends-the-others-back");
+  if ((!is_paused && !CanRun(slot, *pending)) || holds().IsHeld(slot->id))
+    return FinishBlocked(std::move(pending), {});
   completions_.Open();
   if (!ORRERY_MUTATION("readers-leave-their-slot-idle")) busy_.Insert(slot->id);
-  if (heavy_reads_.MustWait(pending->request) && !ORRERY_MUTATION("readers-answered-in-one-step"))
+  if (is_paused ||
+      (heavy_reads_.MustWait(pending->request) && !ORRERY_MUTATION("readers-answered-in-one-step")))
     return put_off->push_back(std::move(pending));
   ORRERY_MARK("blocked reader answered by its coordinator");
   auto execution = std::make_unique<Execution>();

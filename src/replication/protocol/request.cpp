@@ -191,8 +191,7 @@ bool IsNoRoom(const Response& response) {
 
 bool MayDenyAnEarlierTry(const Response& response) {
   return response.outcome != Outcome::kReply ||
-         (IsNoRoom(response) && !ORRERY_MUTATION("no-room-denies-an-earlier-try")) ||
-         (response.reply.starts_with("-BUSY ") && !ORRERY_MUTATION("busy-denies-an-earlier-try"));
+         (response.reply.starts_with('-') && !ORRERY_MUTATION("errors-deny-an-earlier-try"));
 }
 
 Response RequestTooLarge(size_t bytes_max) {

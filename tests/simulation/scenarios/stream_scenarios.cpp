@@ -34,13 +34,15 @@ class StreamScenario : public testing::Test {
 class HeavyReaderScenario : public StreamScenario {
  protected:
   static constexpr size_t kReaders = 20;
+  static constexpr uint64_t kForwardAgeMaxMs = 100;  // so that a longer stall need not count as a failure
   static Options WithASmallShare() {
     Options options = WithStreams();
     options.shard.read_share_rows = 2;
+    options.shard.forward_age_max_ms = kForwardAgeMaxMs;
     return options;
   }
 
-  HeavyReaderScenario() : StreamScenario(WithASmallShare()) {
+  explicit HeavyReaderScenario(const Options& options = WithASmallShare()) : StreamScenario(options) {
     for (size_t i = 0; i < kReaders; ++i) reads_.push_back(StartReader(i % 2 == 0 ? s_.home(0) : s_.away(0)));
   }
   void ExpectAllHaveTheEntry() {
@@ -61,6 +63,36 @@ TEST_F(HeavyReaderScenario, ReadersTakeTurns) {
 }
 
 TEST_F(HeavyReaderScenario, RemovalWaitsForAllReaders) {
+  s_.Send(s_.home(0), 'v', "XADD", {"1", "last", "words"});
+  EXPECT_EQ(s_.Do(s_.home(0), 'v', "DEL"), ":1\r\n");
+  ExpectAllHaveTheEntry();
+}
+
+TEST_F(HeavyReaderScenario, RemovalWaitsForReadersThatHaveGrownOld) {
+  const uint64_t at_once = Times("blocked reader answered by its coordinator");
+  s_.Send(s_.home(0), 'v', "XADD", {"1", "last", "words"});
+  const Call* removal = s_.Send(s_.home(0), 'v', "DEL");
+  while (Times("blocked reader answered by its coordinator") == at_once) ASSERT_TRUE(s_.cluster().Step());
+  s_.cluster().PauseNode(s_.home(0));
+  s_.RunFor(2 * kForwardAgeMaxMs * 1000);
+  s_.cluster().ResumeNode(s_.home(0));
+  EXPECT_EQ(s_.Await(removal), ":1\r\n");
+  ExpectAllHaveTheEntry();
+}
+
+// Each read takes a break here.
+class PausingReaderScenario : public HeavyReaderScenario {
+ protected:
+  static Options WithManyBreaks() {
+    Options options = WithStreams();
+    options.shard.rows_between_breaks = 1;
+    return options;
+  }
+
+  PausingReaderScenario() : HeavyReaderScenario(WithManyBreaks()) {}
+};
+
+TEST_F(PausingReaderScenario, RemovalWaitsForAllReaders) {
   s_.Send(s_.home(0), 'v', "XADD", {"1", "last", "words"});
   EXPECT_EQ(s_.Do(s_.home(0), 'v', "DEL"), ":1\r\n");
   ExpectAllHaveTheEntry();
