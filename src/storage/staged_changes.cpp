@@ -24,8 +24,10 @@ class StagedChanges::Overlay final : public BufferedRowStore {
  public:
   explicit Overlay(const RowStore& base) : base_(base) {}
 
+  // The observer puts its writes off, so an entry of the index may come and go without a put.
   void Delete(Table table, std::string_view key) override {
-    if (pending().Find(table, key, HashRow(table, key)) != nullptr) passed_.emplace_back(table, key);
+    if (table == Table::kIndex || pending().Find(table, key, HashRow(table, key)) != nullptr)
+      passed_.emplace_back(table, key);
     BufferedRowStore::Delete(table, key);
   }
 
@@ -117,6 +119,10 @@ void StagedChanges::CloseDerivedEntries() {
   if (DeferredEntries* const deferred = observer_.deferred()) deferred->Close(*view_);
 }
 
+size_t StagedChanges::bytes() const {
+  return row_bytes_ + kBytesPerChange * scopes_.size() + scopes_.key_bytes();
+}
+
 size_t StagedChanges::BytesOf(std::string_view row_key, const causality::Row& row) {
   return kBytesPerChange + row_key.size() + row.PayloadBytes();
 }
@@ -146,7 +152,7 @@ Status StagedChanges::VisitChanged(const causality::ScopeRemoval& range, const V
 
 Status StagedChanges::RemoveScope(causality::ScopeRemoval scope, const std::function<void()>& pause) {
   const auto uncount = [this](std::string_view row_key, const causality::Row& row, const Past&) {
-    bytes_ -= BytesOf(row_key, row);
+    row_bytes_ -= BytesOf(row_key, row);
   };
   const auto after_row = [&pause, passed = size_t{0}](size_t bytes) mutable {
     constexpr size_t kBytesAtOnce = size_t{256} << 10;
@@ -158,8 +164,6 @@ Status StagedChanges::RemoveScope(causality::ScopeRemoval scope, const std::func
   if (Status s = VisitChanged(scope, uncount, after_row); !s.ok()) return s;
   if (Status s = scope.end.empty() ? RemoveWithoutEnd(scope, pause) : RemoveUpToEnd(scope, pause); !s.ok())
     return s;
-  bytes_ += BytesOf(scope.prefix, {});
-  for (const std::string& row : scope.spared) bytes_ += row.size();
   scopes_.Add(std::move(scope));
   return Status::Ok();
 }
@@ -265,13 +269,13 @@ void StagedChanges::KeepPast(const std::string& row_key, StoredRow before,
   uint32_t& note = view_->FindRow(SlotRowKey(slot_, row_key).view())->note;
   const bool is_counted = note != 0 || IsAdded(before.row);
   if (is_counted) {
-    bytes_ -= BytesOf(row_key, before.row);
+    row_bytes_ -= BytesOf(row_key, before.row);
     before.Clear();
   }
   const bool needs_past = note != 0 || !before.row.empty() || !removed.empty();
   const bool came_and_went = is_counted && !needs_past && after.empty();
   if (came_and_went) return;
-  bytes_ += BytesOf(row_key, after);
+  row_bytes_ += BytesOf(row_key, after);
   if (!needs_past && IsAdded(after)) return;
   if (note == 0) {
     pasts_.push_back({std::move(before), {}});

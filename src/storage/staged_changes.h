@@ -16,7 +16,7 @@
 namespace orrery::storage {
 
 /// The changes of the earlier commands of a Transaction, as a view of the store in which they are applied,
-/// derived tables included. The real store does not change. In the end, the view's rows become one event.
+/// Table::kIndex included. The real store does not change. In the end, the view's rows become one event.
 class StagedChanges {
  public:
   /// `store` and `observer` must outlive this object. `dot` is that of the event.
@@ -25,8 +25,8 @@ class StagedChanges {
   ~StagedChanges();
 
   const RowStore& view() const;
-  /// The sum of BytesOf for all rows and scopes.
-  size_t bytes() const { return bytes_; }
+  /// Roughly the memory of all rows and scopes. Each counts once, however often it changes.
+  size_t bytes() const;
   /// Roughly the memory that one changed row takes.
   static size_t BytesOf(std::string_view row_key, const causality::Row& row);
 
@@ -66,7 +66,7 @@ class StagedChanges {
   RowObserver& observer_;
   SlotId slot_;
   causality::Dot dot_;
-  size_t bytes_ = 0;
+  size_t row_bytes_ = 0;
   ScopeSet scopes_;
   /// The note of a row's change in the view is its position here, plus one. That change stays among the
   /// ordered ones. A changed row has no past if it was absent before.

@@ -10,6 +10,7 @@
 #include "orrery/types/derived_index.h"
 #include "orrery/types/element.h"
 #include "orrery/types/string_type.h"
+#include "orrery/types/zset_type.h"
 #include "storage/batch/buffered_row_store.h"
 #include "storage/staged_changes.h"
 #include "types/test_slot.h"
@@ -184,6 +185,46 @@ TEST_F(StagingTypeTest, RowsOfARemovedKeyLeaveNothing) {
     const auto& view = dynamic_cast<const storage::BufferedRowStore&>(transaction.store_before());
     EXPECT_LT(view.pending().capacity(), 3 * kFields);
   });
+}
+
+TEST_F(StagingTypeTest, KeyCountsOnceHoweverOftenItIsRemoved) {
+  staged_.Run([](Transaction& transaction) {
+    const auto bytes_after_removal = [&] {
+      Hash(transaction).Put("f", "v");
+      Stage(transaction);
+      transaction.RemoveScope(storage::TagPrefix(0, "key", storage::RowTag::kHash));
+      Stage(transaction);
+      return transaction.ChangedBytes();
+    };
+    const size_t once = bytes_after_removal();
+    EXPECT_EQ(bytes_after_removal(), once);
+  });
+}
+
+TEST_F(StagingTypeTest, SortedSetsThatCameAndWentLeaveNothing) {
+  constexpr size_t kKeys = 4000;  // more than the observer keeps open
+  index_.deferred()->DeferFor(&staged_.store());
+  staged_.Run([](Transaction& transaction) {
+    for (size_t i = 0; i < kKeys; ++i) {
+      const std::string key = std::to_string(i);
+      ZsetKey(&transaction, 0, key).Set("m", 1);
+      Stage(transaction);
+      ZsetKey(&transaction, 0, key).Erase("m");
+      Stage(transaction);
+    }
+    const auto& view = dynamic_cast<const storage::BufferedRowStore&>(transaction.store_before());
+    EXPECT_LT(view.pending().capacity(), kKeys / 4);
+  });
+}
+
+TEST_F(StagingTypeTest, DeadlinesAreListedOnlyAtTheCommit) {
+  staged_.Run([](Transaction& transaction) {
+    Hash(transaction).Put("f", "v");
+    Hash(transaction).ExpireAt(transaction.now_ms() + 1000);
+    Stage(transaction);
+    EXPECT_FALSE(transaction.ScanDerived(storage::Table::kExpiry, "", "")->Valid());
+  });
+  EXPECT_NE(staged_.Dump(storage::Table::kExpiry), "");
 }
 
 TEST_F(StagingTypeTest, KeysThatCameAndWentLeaveNothing) {

@@ -16,6 +16,8 @@ class ScopeSet {
  public:
   bool empty() const { return by_prefix_.empty(); }
   size_t size() const { return by_prefix_.size(); }
+  /// The total length of the prefixes and of the keys of spared rows.
+  size_t key_bytes() const { return key_bytes_; }
 
   /// Scopes with the same prefix become one. REQUIRES: all have the same clock.
   void Add(causality::ScopeRemoval scope);
@@ -37,6 +39,7 @@ class ScopeSet {
   const causality::ScopeRemoval* FindAround(std::string_view key, const Condition& condition) const;
 
   std::map<std::string, causality::ScopeRemoval, std::less<>> by_prefix_;
+  size_t key_bytes_ = 0;
 };
 
 }  // namespace orrery::storage

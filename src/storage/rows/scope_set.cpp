@@ -20,14 +20,23 @@ void Join(const ScopeRemoval& later, ScopeRemoval* both) {
   both->rows = both->end.empty() ? 0 : both->rows + later.rows;
 }
 
+size_t KeyBytesOf(const ScopeRemoval& scope) {
+  size_t bytes = scope.prefix.size();
+  for (const std::string& row : scope.spared) bytes += row.size();
+  return bytes;
+}
+
 }  // namespace
 
 void ScopeSet::Add(ScopeRemoval scope) {
   const auto [entry, is_first] = by_prefix_.try_emplace(scope.prefix);
+  key_bytes_ -= KeyBytesOf(entry->second);
   is_first ? void(entry->second = std::move(scope)) : Join(scope, &entry->second);
+  key_bytes_ += KeyBytesOf(entry->second);
 }
 
 ScopeRemoval ScopeSet::TakeFirst() {
+  key_bytes_ -= KeyBytesOf(by_prefix_.begin()->second);
   return std::move(by_prefix_.extract(by_prefix_.begin()).mapped());
 }
 
