@@ -1,5 +1,4 @@
 // Builds and updates elements. Strings only ever become text nodes or attributes, never markup.
-/* eslint-env browser */
 
 /**
  * html("td.number", "12") makes <td class="number">12</td>. Attributes may come before the children.

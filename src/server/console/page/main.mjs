@@ -1,5 +1,4 @@
 // Asks the node that served the page for the cluster, twice a second while the page is visible.
-/* eslint-env browser */
 
 import { drawChart, linearScale, logScale } from "./charts.mjs";
 import { readCluster } from "./cluster.mjs";
