@@ -1,12 +1,16 @@
 'use strict';
 // Two caches from npm: keyv with @keyv/redis, and Express sessions with connect-redis
 const http = require('node:http');
+const { registerHooks } = require('node:module');
 const session = require('express-session');
-const { RedisStore } = require('connect-redis');
 const { default: Keyv } = require('keyv');
 const { default: KeyvRedis } = require('@keyv/redis');
 const { createClient } = require('redis');
 const { assert, check, finish, nodes, eventually, PORTS, PASSWORD } = require('../../clients/node/harness');
+
+// connect-redis exports its module only to `import`, which does not look in NODE_PATH.
+registerHooks({ resolve: (name, context, next) => next(name, name === 'connect-redis' ? { conditions: ['import'] } : context) });
+const { RedisStore } = require('connect-redis');
 
 const url = (port) => `redis://default:${PASSWORD}@127.0.0.1:${port}`;
 

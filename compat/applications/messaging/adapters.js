@@ -24,6 +24,10 @@ async function chat() {
   const { createAdapter } = require('@socket.io/redis-adapter');
   const { Server } = require('socket.io');
   const { io } = require('socket.io-client');
+  // ioredis rejects the commands that a broken connection leaves unanswered, and the adapter does not catch that.
+  process.on('unhandledRejection', (error) => {
+    if (error.name !== 'AbortError' || error.command?.name !== 'publish') throw error;
+  });
   const web = http.createServer();
   const subscriber = connect();
   const server = new Server(web, { adapter: createAdapter(connect(), subscriber) });

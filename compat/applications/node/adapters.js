@@ -1,5 +1,6 @@
 'use strict';
 // Offers the calls of ../contracts.py for $FRAMEWORK, through the node at $PORT.
+const { registerHooks } = require('node:module');
 const Redis = require('ioredis');
 const { RateLimiterRedis, RateLimiterRes } = require('rate-limiter-flexible');
 const { Semaphore } = require('redis-semaphore');
@@ -106,6 +107,9 @@ function bullmq() {
 
 // An event bus. The three processes form one consumer group.
 async function moleculerChannels() {
+  // It supports ioredis only up to version 5, and has no option that names the package. So package.json overrides
+  // Moleculer's peer dependency, and this hook meets it.
+  registerHooks({ resolve: (name, context, next) => next(name.replace(/^ioredis(?=\/|$)/, 'ioredis-5'), context) });
   const { ServiceBroker } = require('moleculer');
   const { Middleware } = require('@moleculer/channels');
   const consumerOptions = { minIdleTime: 5000, claimInterval: 500 };

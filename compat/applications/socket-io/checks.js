@@ -5,8 +5,7 @@ const { once } = require('node:events');
 const http = require('node:http');
 const { createAdapter, createShardedAdapter } = require('@socket.io/redis-adapter');
 const streams = require('@socket.io/redis-streams-adapter');
-const ioredis = require('ioredis');
-const redis = require('redis');
+const Redis = require('ioredis');
 const { Server } = require('socket.io');
 const { io } = require('socket.io-client');
 const { assert, check, finish, eventually, PORTS } = require('../../clients/node/harness');
@@ -14,7 +13,7 @@ const { assert, check, finish, eventually, PORTS } = require('../../clients/node
 const SERVERS = 3;
 
 async function secondPorts() {
-  const client = new ioredis(PORTS[0], '127.0.0.1');
+  const client = new Redis(PORTS[0], '127.0.0.1');
   let ports = [];
   await eventually(async () => {
     ports = [...new Set((await client.cluster('SLOTS')).map((range) => range[2][1]))];
@@ -24,18 +23,24 @@ async function secondPorts() {
   return ports;
 }
 
+const ioredis = ({ Cluster }) => async (port) => {
+  const client = new Cluster([{ host: '127.0.0.1', port }], { shardedSubscribers: true });
+  await once(client, 'ready');
+  return client;
+};
+
+const nodeRedis = ({ createCluster }) => async (port) => {
+  const client = createCluster({ rootNodes: [{ url: `redis://127.0.0.1:${port}` }] });
+  await client.connect();
+  return client;
+};
+
 // Each returns a connected client.
 const LIBRARIES = {
-  async ioredis(port) {
-    const client = new ioredis.Cluster([{ host: '127.0.0.1', port }], { shardedSubscribers: true });
-    await once(client, 'ready');
-    return client;
-  },
-  async 'node-redis'(port) {
-    const client = redis.createCluster({ rootNodes: [{ url: `redis://127.0.0.1:${port}` }] });
-    await client.connect();
-    return client;
-  },
+  'ioredis 5': ioredis(require('ioredis-5')),
+  'ioredis 6': ioredis(Redis),
+  'node-redis 5': nodeRedis(require('redis-5')),
+  'node-redis 6': nodeRedis(require('redis')),
 };
 
 // name: keeps the servers of different checks apart.

@@ -248,7 +248,7 @@ async function main() {
   console.log(`# ioredis ${require(`${PACKAGE}/package.json`).version}, node ${process.versions.node}`);
   const c = plain();
   await check('connect', async () => assert.equal(await c.ping(), 'PONG'));
-  await check('protocol', async () => assert.match(await c.client('INFO'), PACKAGE === 'ioredis' ? /resp=2/ : /resp=3/));
+  await check('protocol', async () => assert.match(await c.client('INFO'), PACKAGE === 'ioredis-5' ? /resp=2/ : /resp=3/));
   await check('auth', auth);
   await check('select', () => select(c));
   await check('setname', setname);

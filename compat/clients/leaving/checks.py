@@ -12,9 +12,11 @@ sys.path.insert(0, os.path.join(HERE, "../../frame"))
 import cluster  # noqa: E402
 
 CLIENTS = {
-    "node-redis 4": ["node", "load.js", "@redis/client"],
-    "node-redis 5": ["node", "load.js", "redis"],
-    "ioredis": ["node", "load.js", "ioredis"],
+    "node-redis 4": ["node", "load.js", "redis-4"],
+    "node-redis 5": ["node", "load.js", "redis-5"],
+    "node-redis 6": ["node", "load.js", "redis"],
+    "ioredis 5": ["node", "load.js", "ioredis-5"],
+    "ioredis 6": ["node", "load.js", "ioredis"],
     "redis-py": ["/usr/bin/python3", "load.py"],
 }
 # Errors that the client itself causes with any cluster (docs/use/clients.md).

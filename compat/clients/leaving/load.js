@@ -1,5 +1,7 @@
 'use strict';
 // load.js PACKAGE: reads and writes 400 keys with a cluster client until the input ends.
+const { setTimeout: delay } = require('node:timers/promises');
+
 const PORTS = process.env.COMPAT_PORTS.split(' ').map(Number);
 const KEYS = 400;
 const WORKERS = 8;
@@ -13,7 +15,7 @@ let stopped = false;
 const note = (error) => { errors[error.message] = (errors[error.message] || 0) + 1; };
 
 async function connect(name) {
-  if (name === 'ioredis') return new (require('ioredis').Cluster)(PORTS.map((port) => ({ host: '127.0.0.1', port })));
+  if (name.startsWith('ioredis')) return new (require(name).Cluster)(PORTS.map((port) => ({ host: '127.0.0.1', port })));
   const cluster = require(name).createCluster({ rootNodes: PORTS.map((port) => ({ url: `redis://127.0.0.1:${port}` })) });
   cluster.on('error', () => {}); // connection errors; commands report their own
   await cluster.connect();
@@ -39,7 +41,7 @@ async function work(cluster, worker) {
       done += 2;
     } catch (error) {
       note(error);
-      await new Promise((resolve) => { setTimeout(resolve, 10); });
+      await delay(10);
     }
   }
 }

@@ -21,7 +21,7 @@ async function clustered(options = {}) {
 async function auth() {
   await assert.rejects(plain(PORTS[0], { password: 'wrong', socket: { reconnectStrategy: false } }), /WRONGPASS/);
   // HELLO needs the password. Version 5 sends it for any RESP option, and version 6 for all but 2.
-  const withoutHello = PACKAGE === 'redis' ? {} : { RESP: 2 };
+  const withoutHello = PACKAGE === 'redis-5' ? {} : { RESP: 2 };
   const nobody = await plain(PORTS[0], { password: undefined, disableClientInfo: true, ...withoutHello });
   await refused(nobody.get('k'), 'NOAUTH');
   assert.equal(await nobody.auth({ username: 'default', password: PASSWORD }), 'OK');
@@ -302,7 +302,7 @@ async function main() {
   console.log(`# redis ${require(`${PACKAGE}/package.json`).version}, node ${process.versions.node}`);
   const c = await plain();
   await check('connect', async () => assert.equal(await c.ping(), 'PONG'));
-  await check('protocol', async () => assert.equal((await c.clientInfo()).resp, PACKAGE === 'redis' ? 2 : 3));
+  await check('protocol', async () => assert.equal((await c.clientInfo()).resp, PACKAGE === 'redis-5' ? 2 : 3));
   await check('auth', auth);
   await check('select', () => select(c));
   await check('setname', setname);

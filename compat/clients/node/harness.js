@@ -3,6 +3,7 @@
 // killed.
 const assert = require('node:assert/strict');
 const { execFileSync } = require('node:child_process');
+const { setTimeout: delay } = require('node:timers/promises');
 
 const PORTS = process.env.COMPAT_PORTS.split(' ').map(Number);
 const PACKAGE = process.argv[2]; // a name in package.json
@@ -41,7 +42,6 @@ function finish() {
 }
 
 const nodes = (...words) => execFileSync(process.env.COMPAT_CLUSTER, words.map(String), { stdio: 'inherit' });
-const delay = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /// The promise must be rejected with an error that contains these words.
 const refused = (promise, words) => assert.rejects(promise, (error) => error.message.includes(words));
@@ -79,8 +79,7 @@ async function goOn(name, { write, count, read, look, kill }) {
       ++counted;
       await read(key);
     } catch {
-      if (!unknown.has(key)) unknown.set(key, new Set());
-      unknown.get(key).add(value);
+      unknown.getOrInsert(key, new Set()).add(value);
       await delay(10);
     }
   }

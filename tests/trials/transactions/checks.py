@@ -1,4 +1,4 @@
-"""checks.py redis-py|node-redis: runs transactions through each of five nodes while nodes die, pause or lose contact.
+"""checks.py CLIENT: runs transactions through each of five nodes while nodes die, pause or lose contact.
 
 ORRERY_TEST_SEED repeats the choice of commands and faults, but not their timing.
 """
@@ -21,7 +21,9 @@ from load import Load  # noqa: E402
 from redis_py import RedisPy  # noqa: E402
 from workloads import Bank, Queues  # noqa: E402
 
-CLIENTS = {"redis-py": RedisPy, "node-redis": lambda port: Adapter(["node", f"{HERE}/node_redis.js", port])}
+CLIENTS = {"redis-py": RedisPy,
+           "node-redis": lambda port: Adapter(["node", f"{HERE}/node_redis.js", port, "redis-5"]),
+           "node-redis-6": lambda port: Adapter(["node", f"{HERE}/node_redis.js", port, "redis"])}
 NODES = range(5)
 SETTINGS = ["--failure-detection-timeout", "2000", "--request-timeout", "5000"]
 ROUNDS = 1 if os.environ.get("COMPAT_QUICK") == "1" else 8

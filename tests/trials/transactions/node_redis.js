@@ -1,6 +1,6 @@
 'use strict';
-// node_redis.js PORT: the calls of redis_py.py, through node-redis.
-const { createClient, WatchError } = require('redis');
+// node_redis.js PORT PACKAGE: the calls of redis_py.py, through node-redis.
+const { createClient, WatchError } = require(process.argv[3]);
 const { serve } = require('../../../compat/frame/adapter');
 
 const socket = { host: '127.0.0.1', port: Number(process.argv[2]), reconnectStrategy: 50 };

@@ -60,7 +60,7 @@ class Trial:
     def run(self, fault):
         if earlier := self.caches.pop((0, "node-redis"), None):
             earlier.adapter.close()
-        package = "redis-6" if fault is Trial.flush else "redis"  # see the known problems in docs/use/clients.md
+        package = "redis" if fault is Trial.flush else "redis-5"  # see the known problems in docs/use/clients.md
         self.caches[0, "node-redis"] = NodeRedisCache(self.nodes.ports[0], package)
         steps = [functools.partial(write, connection) for connection in self.plain]
         steps += [functools.partial(read, cache) for cache in self.caches.values()]

@@ -22,8 +22,10 @@ from load import Load  # noqa: E402
 
 BUILD = os.path.join(os.path.dirname(os.environ.get("ORRERY_SERVER", cluster.SERVER)), "../..")
 CLIENTS = {"redis-py": ["/usr/bin/python3", f"{HERE}/redis_py.py"],
-           "node-redis": ["node", f"{HERE}/node.js", "node-redis"],
-           "ioredis": ["node", f"{HERE}/node.js", "ioredis"],
+           "node-redis-5": ["node", f"{HERE}/node.js", "redis-5"],
+           "node-redis-6": ["node", f"{HERE}/node.js", "redis"],
+           "ioredis-5": ["node", f"{HERE}/node.js", "ioredis-5"],
+           "ioredis-6": ["node", f"{HERE}/node.js", "ioredis"],
            "hiredis": [f"{BUILD}/tests/trials/trial_hiredis_messages"]}
 MESSAGES = 10_000 if os.environ.get("COMPAT_QUICK") == "1" else 1_000_000
 BATCH = 500
