@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 # cmake -DROOT=... -DMODULE=... -DMAY_USE=a,b -DFOLDERS=x,y -P CheckIncludes.cmake
 # Fails at the first #include that the module table of docs/internals/architecture.md does not allow:
 #  * a header of a module that is not in MAY_USE,

@@ -1,4 +1,4 @@
-# Flags that hold for every target: warnings, sanitizers by preset, ccache and mold where present.
+# Flags that hold for every target: warnings, sanitizers by preset, ccache where present.
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "Build type" FORCE)
 endif()
@@ -41,7 +41,6 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" 
   else()
     string(APPEND CMAKE_CXX_FLAGS_RELEASE " --param inline-unit-growth=100")
   endif()
-  add_link_options(-Wno-stringop-overflow)  # GCC 12 gives false warnings about std::string
   if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
     # GCC would clear small structs with `rep stos`, which is slow to start.
     string(APPEND CMAKE_CXX_FLAGS_RELEASE " -mstringop-strategy=libcall")
@@ -55,14 +54,12 @@ find_program(ORRERY_CCACHE ccache)
 if(ORRERY_CCACHE AND NOT ORRERY_PCH)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${ORRERY_CCACHE})
 endif()
-find_program(ORRERY_MOLD mold)
-if(ORRERY_MOLD)
-  add_link_options(-fuse-ld=mold)
-endif()
 
 add_library(orrery_flags INTERFACE)
 target_compile_options(orrery_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wconversion
   -Wno-sign-conversion -Wnon-virtual-dtor -Woverloaded-virtual)
+# Debian's Abseil includes <ciso646>, which answers with a #warning.
+target_compile_options(orrery_flags INTERFACE -Wno-cpp)
 # A newer compiler may have new warnings. They must not stop a user's build.
 option(ORRERY_WERROR "Treat warnings as errors, as CI does" $ENV{ORRERY_WERROR})
 if(ORRERY_WERROR)
@@ -71,13 +68,6 @@ endif()
 if(ORRERY_SANITIZE)
   add_compile_options(-fsanitize=${ORRERY_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${ORRERY_SANITIZE})
-endif()
-if(ORRERY_SANITIZE STREQUAL "thread")
-  # The program gets a private copy of the standard library, so that the sanitizer can check all our uses of it and
-  # ignore RocksDB's (tests/uninstrumented_libraries.supp). mold would still export the copy. Only the sanitizer's
-  # new and delete are for all.
-  file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/no_exports.map CONTENT "{ global: _Zn[wa]*; _Zd[la]*; local: _Z*; };\n")
-  add_link_options(-static-libstdc++ -fuse-ld=gold -Wl,--version-script=${CMAKE_BINARY_DIR}/no_exports.map)
 endif()
 
 # orrery_precompile(TARGET [TEST]): what most sources include; for tests also GoogleTest.

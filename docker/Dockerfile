@@ -2,8 +2,9 @@
 # unprivileged user.
 FROM debian:12-slim AS build
 WORKDIR /src
-COPY .ci/install .ci/install
-RUN .ci/install build
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+COPY .ci/install .ci/toolchain .ci/
+RUN .ci/install build && .ci/install packages ca-certificates && .ci/toolchain gcc cmake
 COPY . .
 RUN packaging/build
 

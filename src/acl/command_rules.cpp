@@ -30,7 +30,7 @@ Status CheckCommandName(std::string_view name, bool grants, const Dialect& diale
       return Status::Invalid("Allowing first-arg of a subcommand is not supported");
     return HasBlanks(name) ? RuleSyntaxError() : Status::Ok();
   }
-  const bool is_of_module = name.find('.') != std::string_view::npos;
+  const bool is_of_module = name.contains('.');
   const bool is_tolerated =
       dialect.unknown_names == kKept || (dialect.unknown_names == kMayBeGranted && (grants || is_of_module));
   if (is_tolerated && !HasBlanks(name)) return Status::Ok();

@@ -62,14 +62,14 @@ Status Passwords::Apply(std::string_view rule) {
     return Status::Invalid("The password you are trying to remove from the user does not exist");
   }
   accepts_any_ = false;
-  if (std::ranges::count(hashes_, hash) == 0) hashes_.push_back(hash);
+  if (!std::ranges::contains(hashes_, hash)) hashes_.push_back(hash);
   return Status::Ok();
 }
 
 void Passwords::Intersect(const Passwords& other) {
   if (other.accepts_any_) return;
   if (accepts_any_) *this = other;
-  std::erase_if(hashes_, [&](const std::string& own) { return std::ranges::count(other.hashes_, own) == 0; });
+  std::erase_if(hashes_, [&](const std::string& own) { return !std::ranges::contains(other.hashes_, own); });
 }
 
 bool Passwords::Accepts(std::string_view password) const {

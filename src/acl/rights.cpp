@@ -41,7 +41,7 @@ Status Rights::AddSelector(std::string_view rules, const Dialect& dialect) {
 void Rights::Intersect(const Rights& other, const Vocabulary& vocabulary) {
   selectors_.front().Intersect(other.root(), vocabulary);
   const auto is_only_ours = [&](const Selector& own) {
-    return std::ranges::count(other.further_selectors(), own) == 0;
+    return !std::ranges::contains(other.further_selectors(), own);
   };
   selectors_.erase(std::remove_if(selectors_.begin() + 1, selectors_.end(), is_only_ours), selectors_.end());
 }

@@ -56,11 +56,6 @@ Decoder AtScopes(std::string_view event_bytes) {
   return in;
 }
 
-// Not inlined: GCC 12 gives a false warning when it sees the move of a string that it knows to be long.
-[[gnu::noinline]] std::string TakeBuffer(std::string* buffer) {
-  return std::exchange(*buffer, {});
-}
-
 }  // namespace
 
 // Backlogs keep events for a long time, so the returned string should have no spare capacity. The bytes are
@@ -74,7 +69,7 @@ std::string EncodeEvent(const Event& event) {
   out.PutVarint(event.changes.size());
   for (const RowChange& change : event.changes) EncodeChange(change, &out);
   if (gathered.size() <= kBufferBytesKept) return gathered;
-  return TakeBuffer(&gathered);
+  return std::exchange(gathered, {});
 }
 
 void EncodedChanges::Append(const RowChange& change) {

@@ -141,7 +141,7 @@ int FailImport(const Status& status, const std::string& consequence = "Nothing w
 }  // namespace
 
 bool AsksForImport(const std::vector<std::string>& args) {
-  return std::ranges::count(args, "--import") > 0;
+  return std::ranges::contains(args, "--import");
 }
 
 int RunImport(const std::vector<std::string>& args) {

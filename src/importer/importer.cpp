@@ -24,7 +24,7 @@ std::string ErrorLineOf(const std::string& reply) {
 }
 
 bool HasErrorCode(const std::string& error, std::initializer_list<std::string_view> codes) {
-  return std::ranges::count(codes, error.substr(0, error.find(' '))) > 0;
+  return std::ranges::contains(codes, error.substr(0, error.find(' ')));
 }
 
 bool BlamesCommand(const std::string& error) {

@@ -44,7 +44,7 @@ Result<std::vector<std::string>> ParseManifest(std::istream& in) {
     const auto entry = ParseManifestEntry(line);
     if (!entry) return fail(" is invalid");
     if (entry->type == "h") continue;
-    if (std::ranges::count(names, entry->name) > 0) return fail(" repeats a file");
+    if (std::ranges::contains(names, entry->name)) return fail(" repeats a file");
     const bool is_base = entry->type == "b";
     if (is_base && std::exchange(has_base, true)) return fail(" names a second base file");
     names.insert(is_base ? names.begin() : names.end(), entry->name);

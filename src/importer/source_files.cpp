@@ -31,7 +31,7 @@ Result<Paths> FilesInManifest(const std::filesystem::path& manifest) {
 Result<Paths> SingleFile(const std::filesystem::path& path) {
   const auto manifest = path.parent_path() / (path.stem().stem().stem().string() + ".manifest");
   const Result<Paths> parts = FilesInManifest(manifest);
-  if (!parts.ok() || std::ranges::count(*parts, path.string()) == 0) return Paths{path.string()};
+  if (!parts.ok() || !std::ranges::contains(*parts, path.string())) return Paths{path.string()};
   return Status::Invalid(path.string() + " is only one part of a log. Import " + manifest.string() +
                          ", or copy the file elsewhere to import it alone");
 }

@@ -51,7 +51,7 @@ void Bus::SetInterest(TopicKind kind, std::string_view name, uint64_t clients) {
 }
 
 bool Bus::HasTrackingClients() const {
-  return std::ranges::count(interests_.Find(TopicKind::kCaches, {}), self(), &Interest::endpoint) > 0;
+  return std::ranges::contains(interests_.Find(TopicKind::kCaches, {}), self(), &Interest::endpoint);
 }
 
 uint64_t Bus::Publish(TopicKind kind, std::string_view name, std::string_view payload, Scope counted) {

@@ -21,7 +21,7 @@ void Invalidator::AddReader(SlotId slot, std::string_view key, Endpoint reader) 
     entry = slots_[slot].try_emplace(std::string(key)).first;
     ++keys_;
   }
-  if (std::ranges::find(entry->second, reader) == entry->second.end()) entry->second.push_back(reader);
+  if (!std::ranges::contains(entry->second, reader)) entry->second.push_back(reader);
 }
 
 // Takes several keys at once, because the search for a slot with readers may be long.
@@ -46,7 +46,7 @@ void Invalidator::InvalidateReaders(SlotId slot, std::string_view key, const Tra
   const auto entry = slots_[slot].find(key);
   if (entry == slots_[slot].end()) return;
   // A transaction may have read the key after writing it. With NOLOOP, its client keeps that value.
-  const bool keeps_writer = writer.caches && std::ranges::count(entry->second, writer.endpoint()) > 0;
+  const bool keeps_writer = writer.caches && std::ranges::contains(entry->second, writer.endpoint());
   Invalidate(&slots_[slot], entry, writer);
   if (keeps_writer) AddReader(slot, key, writer.endpoint());
 }

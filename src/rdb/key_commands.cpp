@@ -30,7 +30,7 @@ void KeyCommands::AddPiece(DumpValue piece) {
   if (!HasElements(piece)) return;
   if (!has_started_) return AddRestore(types::WriteDump(piece), 0);
   std::vector<std::string>& words = Add(AddingCommand(piece.type));
-  words.insert(words.end(), piece.elements.begin(), piece.elements.end());
+  words.append_range(piece.elements);
   for (types::ScoredMember& scored : piece.scored) {
     words.push_back(DoubleToText(scored.score));
     words.push_back(std::move(scored.member));
@@ -100,8 +100,7 @@ void KeyCommands::Note(Item::Kind kind, std::string what) {
 std::string KeyCommands::Describe() const {
   constexpr size_t kShownBytesMax = 100;
   std::string name = key_.substr(0, kShownBytesMax);
-  std::ranges::replace_if(
-      name, [](char c) { return c < ' ' || c > '~'; }, '?');
+  std::ranges::replace_if(name, [](char c) { return c < ' ' || c > '~'; }, '?');
   return "the key \"" + name + "\" in database " + std::to_string(database_);
 }
 

@@ -83,7 +83,7 @@ void Ring::SetHomes(std::span<const NodeId> homes) {
     const auto list = homes.subspan(slot * homes_per_slot_, homes_per_slot_);
     const std::string_view bytes(reinterpret_cast<const char*>(list.data()), list.size_bytes());
     const auto [known, is_new] = numbers.try_emplace(bytes, static_cast<uint16_t>(numbers.size()));
-    if (is_new) lists_.insert(lists_.end(), list.begin(), list.end());
+    if (is_new) lists_.append_range(list);
     list_of_slot_[slot] = known->second;
   }
   fingerprint_ = HashHomes();
@@ -106,7 +106,7 @@ bool Ring::Contains(NodeId node) const {
 
 bool Ring::IsHome(SlotId slot, NodeId node) const {
   const auto homes = Homes(slot);
-  return std::find(homes.begin(), homes.end(), node) != homes.end();
+  return std::ranges::contains(homes, node);
 }
 
 std::vector<NodeId> Ring::Fallbacks(SlotId slot) const {

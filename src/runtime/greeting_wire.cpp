@@ -83,8 +83,7 @@ std::string DescribeStranger(std::string_view bytes) {
 
 std::string Printable(std::string_view bytes) {
   std::string text(bytes);
-  std::replace_if(
-      text.begin(), text.end(), [](char c) { return c < ' ' || c > '~' || c == '"'; }, '.');
+  std::replace_if(text.begin(), text.end(), [](char c) { return c < ' ' || c > '~' || c == '"'; }, '.');
   return text;
 }
 

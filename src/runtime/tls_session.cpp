@@ -76,8 +76,7 @@ const BIO_METHOD* BuffersMethod() {
 
 bool IsHostName(const std::string& host) {
   in_addr address{};
-  return !host.empty() && host.find(':') == std::string::npos &&
-         inet_pton(AF_INET, host.c_str(), &address) != 1;
+  return !host.empty() && !host.contains(':') && inet_pton(AF_INET, host.c_str(), &address) != 1;
 }
 
 const X509* VerifiedPeerCertificate(const SSL* ssl) {

@@ -12,7 +12,7 @@ namespace orrery::scripting {
 namespace {
 
 bool IsOneOf(std::string_view token, std::initializer_list<std::string_view> words) {
-  return std::ranges::find(words, token) != words.end();
+  return std::ranges::contains(words, token);
 }
 
 // Works on tokens and knows no scopes, so it accepts each name that matters only in a few harmless places.

@@ -169,8 +169,7 @@ class ValueWriter {
   }
 
   void WriteBigNumber(std::string digits) {
-    std::replace_if(
-        digits.begin(), digits.end(), [](char c) { return c == '\r' || c == '\n'; }, ' ');
+    std::replace_if(digits.begin(), digits.end(), [](char c) { return c == '\r' || c == '\n'; }, ' ');
     out_.BigNumber(digits);
   }
 

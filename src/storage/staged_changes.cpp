@@ -282,7 +282,7 @@ void StagedChanges::KeepPast(const std::string& row_key, StoredRow before,
     note = static_cast<uint32_t>(pasts_.size());
   }
   std::vector<causality::CellId>& all_removed = pasts_[note - 1].removed;
-  all_removed.insert(all_removed.end(), removed.begin(), removed.end());
+  all_removed.append_range(removed);
 }
 
 Status StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* rows, ChangeSink* sink,

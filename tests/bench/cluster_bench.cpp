@@ -215,7 +215,7 @@ struct Filled {
     std::vector<Command> commands;
     for (const std::string& key : keys) {
       Command& command = commands.emplace_back(Command{name, key});
-      command.insert(command.end(), rest.begin(), rest.end());
+      command.append_range(rest);
       if (commands.size() < kFillAtOnce && &key != &keys.back()) continue;
       cluster.Run(spec, commands);
       commands.clear();

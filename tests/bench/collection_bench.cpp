@@ -190,9 +190,8 @@ const bool registered = [] {
       ->Arg(10'000)
       ->Arg(1'000'000)
       ->Unit(benchmark::kMicrosecond);
-  Register("LINDEX", kList, [](const std::string&, int64_t n) {
-    return Words{"LINDEX", "key", std::to_string(n)};
-  });
+  Register("LINDEX", kList,
+           [](const std::string&, int64_t n) { return Words{"LINDEX", "key", std::to_string(n)}; });
   Register("LLEN", kList, [](const std::string&, int64_t) { return Words{"LLEN", "key"}; });
   RegisterDelete("DEL_hash", kHash);
   RegisterDelete("DEL_set", kSet);

@@ -43,15 +43,11 @@ TEST(ReplacementTest, RefusesAllOtherEvents) {
   };
   const Cell other = Value(D(1, 299), 77, "v");
   const std::vector<std::string> others = {
-      differing([](Event* e) {
-        e->scopes.push_back({"p", Clock({D(1, 1)})});
-      }),
+      differing([](Event* e) { e->scopes.push_back({"p", Clock({D(1, 1)})}); }),
       differing([](Event* e) { e->changes.clear(); }),
       differing([](Event* e) { e->changes.push_back(e->changes[0]); }),
       differing([](Event* e) { e->changes[0].removed.clear(); }),
-      differing([](Event* e) {
-        e->changes[0].removed.push_back({D(3, 1), CellKind::kValue});
-      }),
+      differing([](Event* e) { e->changes[0].removed.push_back({D(3, 1), CellKind::kValue}); }),
       differing([](Event* e) { e->changes[0].added.clear(); }),
       differing([](Event* e) { e->changes[0].added.push_back(e->changes[0].added[0]); }),
       differing([&](Event* e) { e->changes[0].added = {other}; }),

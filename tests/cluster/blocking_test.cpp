@@ -183,7 +183,7 @@ TEST_F(BlockingTest, BlocksInAPipelineAndIsUnblocked) {
     client.Send({"GET", "before"});
     EXPECT_TRUE(Eventually([&] { return BlockedAt(Other(0)) != before; }));
     std::vector<std::string> unblock{"CLIENT", "UNBLOCK", id};
-    unblock.insert(unblock.end(), how.begin(), how.end());
+    unblock.append_range(how);
     // Succeeds only once the client is blocked.
     EXPECT_TRUE(Eventually([&] { return nodes_.Run(Other(0), unblock) == "1"; }));
     EXPECT_EQ(client.Receive(), "OK");

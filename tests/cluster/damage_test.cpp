@@ -120,9 +120,8 @@ class DamageTest : public ::testing::Test {
   }
   /// A read may find the damage first. The node then restarts, and takes no connection for a moment.
   void ScrubEverySecond() {
-    EXPECT_TRUE(Eventually([&] {
-      return nodes_.Run(kVictim, {"CONFIG", "SET", "scrub-interval", "1"}) == "OK";
-    }));
+    EXPECT_TRUE(
+        Eventually([&] { return nodes_.Run(kVictim, {"CONFIG", "SET", "scrub-interval", "1"}) == "OK"; }));
   }
   void ExpectRepaired() {
     EXPECT_TRUE(Eventually(
@@ -141,9 +140,8 @@ class DamageTest : public ::testing::Test {
       for (int i = 0; i < kKeysOnDisk; i += 7) {
         // An error reply says nothing about the key.
         std::string shown;
-        EXPECT_TRUE(Eventually([&] {
-          return !(shown = client.Run({"GET", Key(i)})).starts_with("-");
-        })) << shown;
+        EXPECT_TRUE(Eventually([&] { return !(shown = client.Run({"GET", Key(i)})).starts_with("-"); }))
+            << shown;
         EXPECT_EQ(shown, Value(i)) << "through node " << node;
         keys.push_back(Key(i));
       }
@@ -224,9 +222,8 @@ class DamagedMergeTest : public DamageTest {
   void SetAll(const std::string& prefix, int count) {
     Client client = nodes_.ClientOf(0);
     for (int i = 0; i < count; ++i) {
-      ASSERT_TRUE(Eventually([&] {
-        return client.Run({"SET", InSlot(prefix + std::to_string(i)), Value(i)}) == "OK";
-      }));
+      ASSERT_TRUE(Eventually(
+          [&] { return client.Run({"SET", InSlot(prefix + std::to_string(i)), Value(i)}) == "OK"; }));
     }
   }
   void Restart(size_t node) {
@@ -247,9 +244,8 @@ TEST_F(DamagedMergeTest, FlippedByteInTheSourceOfAMergeLosesNothing) {
   }
   Restart(kVictim);
   for (int set = 0; set < 20; ++set) {
-    ASSERT_TRUE(Eventually([&] {
-      return client.Run({"DEL", InSlot("set:" + std::to_string(set))}).starts_with("1");
-    }));
+    ASSERT_TRUE(Eventually(
+        [&] { return client.Run({"DEL", InSlot("set:" + std::to_string(set))}).starts_with("1"); }));
   }
   SetAll("kept:", 300);
   Restart(kVictim);
@@ -347,9 +343,8 @@ TEST_F(DamageTest, NodeWithoutItsManifestSaysWhatToDo) {
   nodes_.Start(kVictim);
   EXPECT_EQ(nodes_.Reap(kVictim), 1);
   EXPECT_NE(LogText().find("Restore the directory from a checkpoint"), std::string::npos);
-  EXPECT_TRUE(Eventually([&] {
-    return nodes_.Run(0, {"GET", Key(1)}) == Value(1);
-  })) << "the other nodes must keep serving";
+  EXPECT_TRUE(Eventually([&] { return nodes_.Run(0, {"GET", Key(1)}) == Value(1); }))
+      << "the other nodes must keep serving";
 }
 
 }  // namespace

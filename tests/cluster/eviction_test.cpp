@@ -186,9 +186,8 @@ TEST(EvictionTest, DiskThatFillsUpMakesRoomForNewKeys) {
   for (int i = 0; i < kKeys; ++i) {
     std::string value(30'000, '\0');
     for (char& byte : value) byte = static_cast<char>(random());
-    ASSERT_TRUE(Eventually([&] {
-      return client.Run({"SET", "key" + std::to_string(i), value}) == "OK";
-    })) << i;
+    ASSERT_TRUE(Eventually([&] { return client.Run({"SET", "key" + std::to_string(i), value}) == "OK"; }))
+        << i;
   }
   EXPECT_EQ(client.Run({"STRLEN", "key" + std::to_string(kKeys - 1)}), "30000");
   EXPECT_GT(std::stoi(client.Run({"DBSIZE"})), 200);

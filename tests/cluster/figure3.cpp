@@ -38,10 +38,8 @@ void ExpectBothVersionsStay(Processes* nodes, size_t one_side, size_t other_side
 
   const std::vector<std::string> both = {"milk,bread", "milk,eggs"};
   for (size_t i = 0; i < nodes->size(); ++i) {
-    EXPECT_TRUE(Eventually([&] {
-      return Siblings(nodes->Run(i, {"DGET", "cart"})) == both;
-    })) << i
-        << ": " << nodes->Run(i, {"DGET", "cart"});
+    EXPECT_TRUE(Eventually([&] { return Siblings(nodes->Run(i, {"DGET", "cart"})) == both; }))
+        << i << ": " << nodes->Run(i, {"DGET", "cart"});
   }
   const std::string context = ContextOf(nodes->Run(2, {"DGET", "cart"}));
   EXPECT_FALSE(nodes->Run(2, {"DPUT", "cart", context, "milk,bread,eggs"}).starts_with("-"));

@@ -20,9 +20,8 @@ class Figure3Test : public testing::Test {
     }
     for (size_t i = 0; i < 5; ++i) {
       const std::string alive = i < 2 ? "members_alive:2" : "members_alive:3";
-      ASSERT_TRUE(Eventually([&] {
-        return nodes_.Run(i, {"INFO", "dynamo"}).find(alive) != std::string::npos;
-      }));
+      ASSERT_TRUE(
+          Eventually([&] { return nodes_.Run(i, {"INFO", "dynamo"}).find(alive) != std::string::npos; }));
     }
   }
   void Heal() {
@@ -54,8 +53,7 @@ class Figure3Test : public testing::Test {
 
 // Figure 3 of the Dynamo paper: both sides write a version that descends from the same earlier one.
 TEST_F(Figure3Test, TwoSidesWriteTheSameCartAndBothVersionsStayUntilTheyAreMerged) {
-  ExpectBothVersionsStay(
-      &nodes_, 0, 3, [this] { Partition(); }, [this] { Heal(); });
+  ExpectBothVersionsStay(&nodes_, 0, 3, [this] { Partition(); }, [this] { Heal(); });
 }
 
 TEST_F(Figure3Test, CountsOfBothSidesAddUp) {
@@ -66,9 +64,8 @@ TEST_F(Figure3Test, CountsOfBothSidesAddUp) {
   EXPECT_EQ(nodes_.Run(4, {"INCRBY", key, "7"}), "17");
   Heal();
   for (size_t i = 0; i < 5; ++i) {
-    EXPECT_TRUE(Eventually([&] {
-      return nodes_.Run(i, {"GET", key}) == "22";
-    })) << nodes_.Run(i, {"GET", key});
+    EXPECT_TRUE(Eventually([&] { return nodes_.Run(i, {"GET", key}) == "22"; }))
+        << nodes_.Run(i, {"GET", key});
   }
 }
 

@@ -13,7 +13,7 @@ namespace orrery::cluster {
 namespace {
 
 bool Mentions(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
+  return text.contains(part);
 }
 
 void CrashAndEmpty(Processes* nodes, size_t node) {

@@ -138,9 +138,8 @@ TEST_F(HangingDiskTest, WritesWaitWhileMostDisksAreBehindButReadsGoOn) {
   for (const size_t node : {1U, 2U}) Set(nodes, node, Hang::kSyncs);
   ASSERT_EQ(nodes.Run(0, {"SET", "large", std::string(5 << 20, 'v')}), "OK");
   ASSERT_TRUE(Eventually([&] { return field("aof_delayed_fsync") == "1"; }));
-  auto write = std::async(std::launch::async, [client = nodes.ClientOf(0)]() mutable {
-    return client.Run({"SET", "k", "v"});
-  });
+  auto write = std::async(std::launch::async,
+                          [client = nodes.ClientOf(0)]() mutable { return client.Run({"SET", "k", "v"}); });
   EXPECT_TRUE(Eventually([&] { return field("blocked_clients") == "1"; }));
   EXPECT_EQ(nodes.Run(0, {"CLIENT", "PAUSE", "1", "ALL"}), "OK");
   EXPECT_EQ(nodes.Run(0, {"CLIENT", "UNPAUSE"}), "OK");

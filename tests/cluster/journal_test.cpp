@@ -68,7 +68,7 @@ class JournalTest : public testing::Test {
   bool HasJournalFamily() {
     std::vector<std::string> names;
     EXPECT_TRUE(rocksdb::DB::ListColumnFamilies({}, node_.dir(0) + "/rows", &names).ok());
-    return std::ranges::count(names, "journal") > 0;
+    return std::ranges::contains(names, "journal");
   }
 
   Processes node_{1, {"--write-buffer-size", "1mb", "--row-cache-size", "1mb"}};

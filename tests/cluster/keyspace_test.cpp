@@ -53,9 +53,8 @@ TEST_F(KeyspaceTest, CountIsExactOnEveryNodeEvenWithOneNodeDown) {
   AddAndCount(0, 150, 3);
   nodes_.Crash(2);
   for (size_t i : {0u, 1u}) {
-    ASSERT_TRUE(Eventually([&] {
-      return FieldOf(nodes_.Run(i, {"INFO", "dynamo"}), "members_alive") == "2";
-    }));
+    ASSERT_TRUE(
+        Eventually([&] { return FieldOf(nodes_.Run(i, {"INFO", "dynamo"}), "members_alive") == "2"; }));
   }
   AddAndCount(150, 300, 2);
   for (size_t i = 0; i < 300; i += 2) ASSERT_EQ(nodes_.Run(0, {"DEL", "key:" + std::to_string(i)}), "1");

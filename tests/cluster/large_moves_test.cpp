@@ -104,8 +104,7 @@ TEST_F(LargeMovesTest, SiblingsOfBothSidesOfAPartitionStay) {
     std::string reply;
     EXPECT_TRUE(Eventually([&] {
       reply = nodes_.ClientOf(node, kPatienceSeconds).Run({"DGET", "cart"});
-      return reply.find(LargeValue(0, 0)) != std::string::npos &&
-             reply.find(LargeValue(1, 0)) != std::string::npos;
+      return reply.contains(LargeValue(0, 0)) && reply.contains(LargeValue(1, 0));
     })) << node
         << ": " << reply.size() << " bytes";
   }

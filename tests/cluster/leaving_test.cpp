@@ -212,9 +212,8 @@ TEST_F(LeavingTest, PlainClientsAreServedUntilTheLeaveTimeout) {
 TEST_F(LeavingTest, BlockedClientIsSentAwayAndLosesNothing) {
   Client waiting = nodes_.ClientOf(kLeaver, 90);
   ASSERT_TRUE(waiting.Send({"BLPOP", "queue", "0"}));
-  ASSERT_TRUE(Eventually([&] {
-    return FieldOf(nodes_.Run(kLeaver, {"INFO", "clients"}), "blocked_clients") == "1";
-  }));
+  ASSERT_TRUE(Eventually(
+      [&] { return FieldOf(nodes_.Run(kLeaver, {"INFO", "clients"}), "blocked_clients") == "1"; }));
   LetLeave(kLeaver);
   EXPECT_TRUE(IsMovedToAnother(waiting.Receive(), "queue", kLeaver));
   EXPECT_EQ(nodes_.Run(0, {"RPUSH", "queue", "job"}), "1");
@@ -245,9 +244,8 @@ TEST_F(LeavingTest, NodeRemovedDuringAPartitionSendsItsClientsAway) {
   ASSERT_EQ(nodes_.Run(kLeaver, cut), "OK");
   ASSERT_TRUE(Eventually([&] { return nodes_.Run(0, {"CLUSTER", "FORGET", id}) == "OK"; }));
   for (size_t node = 0; node <= kLeaver; ++node) ASSERT_EQ(nodes_.Run(node, {"DEBUG", "LINK", "HEAL"}), "OK");
-  EXPECT_TRUE(Eventually([&] {
-    return IsMovedToAnother(nodes_.Run(kLeaver, {"SET", "k", "v"}), "k", kLeaver);
-  }));
+  EXPECT_TRUE(
+      Eventually([&] { return IsMovedToAnother(nodes_.Run(kLeaver, {"SET", "k", "v"}), "k", kLeaver); }));
   EXPECT_TRUE(Eventually([&] { return Coordinators(kLeaver) == Ports({0, 1, 2, 3}); }));
   for (Client* listener : {&subscriber, &tracker})
     EXPECT_TRUE(Eventually([&] { return listener->Run({"PING"}) == "-CONNECTION"; }));

@@ -61,12 +61,7 @@ TEST_F(NetworkTest, AnotherMachineNeedsAPassword) {
 
 TEST_F(NetworkTest, TwoHalvesWriteTheSameCartAndBothVersionsStayUntilTheyAreMerged) {
   Begin(4);
-  ExpectBothVersionsStay(
-      nodes_.get(), 0, 3,
-      [this] {
-        Partition({2, 3});
-      },
-      [this] { Heal(); });
+  ExpectBothVersionsStay(nodes_.get(), 0, 3, [this] { Partition({2, 3}); }, [this] { Heal(); });
 }
 
 TEST_F(NetworkTest, BothHalvesOfAPartitionedClusterAcceptWritesAndAgreeAfterwards) {

@@ -60,9 +60,8 @@ TEST(NewcomerTest, NodeKnownOnlyToALostMemberIsAcceptedWithItsData) {
   ASSERT_EQ(nodes.Run(0, {"SET", "before", "1"}), "OK");
   nodes.Crash(0);
   nodes.Start(2);
-  ASSERT_TRUE(Eventually([&] {
-    return nodes.Run(2, {"GET", "before"}) == "1";
-  })) << nodes.Run(2, {"RING", "STATUS"});
+  ASSERT_TRUE(Eventually([&] { return nodes.Run(2, {"GET", "before"}) == "1"; }))
+      << nodes.Run(2, {"RING", "STATUS"});
   for (int i = 0; i < 200; ++i) {
     ASSERT_EQ(nodes.Run(2, {"SET", "key" + std::to_string(i), std::to_string(i)}), "OK");
   }

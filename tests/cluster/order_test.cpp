@@ -54,9 +54,8 @@ TEST(OrderTest, OutlivesCoordinatorsAndRestarts) {
     nodes.Crash(down);
     const size_t entry = (down + 1) % nodes.size();
     const std::string field = std::to_string(9 - down);
-    ASSERT_TRUE(Eventually([&] {
-      return nodes.Run(entry, {"HMSET", "hash", field, "1", "y", "2"}) == "OK";
-    }));
+    ASSERT_TRUE(
+        Eventually([&] { return nodes.Run(entry, {"HMSET", "hash", field, "1", "y", "2"}) == "OK"; }));
     fields += "|" + field;
     nodes.Start(down);
     ASSERT_TRUE(nodes.WaitUntilServing());

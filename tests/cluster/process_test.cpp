@@ -78,7 +78,7 @@ class DaemonTest : public testing::Test {
   bool HasLogged(const std::string& text) const {
     std::ostringstream log;
     log << std::ifstream(dir_ + "/log").rdbuf();
-    return log.str().find(text) != std::string::npos;
+    return log.str().contains(text);
   }
 
   const std::string dir_ = testing::TempDir() + "orrery_daemon_" + std::to_string(::getpid());
@@ -104,9 +104,8 @@ TEST(ProcessTest, CallerOfShutdownSeesTheEndOnlyAfterTheNodeHasLetGoOfItsFiles) 
   ASSERT_EQ(nodes.Run(0, {"SETRANGE", "large", "30000000", "x"}), "30000001");
   Client never_reads(nodes.port(0));  // delays the shutdown
   ASSERT_TRUE(never_reads.Send({"GET", "large"}));
-  ASSERT_TRUE(Eventually([&] {
-    return nodes.Run(0, {"CLIENT", "LIST"}).find("cmd=get") != std::string::npos;
-  }));
+  ASSERT_TRUE(
+      Eventually([&] { return nodes.Run(0, {"CLIENT", "LIST"}).find("cmd=get") != std::string::npos; }));
   ASSERT_EQ(PidIn(nodes.dir(0) + "/pid"), nodes.pid(0));
   Client(nodes.port(0)).Run({"SHUTDOWN"});
   EXPECT_EQ(PidIn(nodes.dir(0) + "/pid"), 0);

@@ -97,7 +97,7 @@ void PrintLastLines(const std::string& path, const std::string& containing, size
   std::ifstream file(path);
   std::deque<std::string> last;
   for (std::string line; std::getline(file, line);) {
-    if (line.find(containing) != std::string::npos) last.push_back(line);
+    if (line.contains(containing)) last.push_back(line);
     if (last.size() > count) last.pop_front();
   }
   for (const std::string& line : last) std::cout << "  " << line << '\n';
@@ -229,8 +229,8 @@ void Processes::Start(size_t index) {
                                    "--enable-debug-command",
                                    "yes"};
   AddSeeds(index, &args);
-  args.insert(args.end(), settings_.begin(), settings_.end());
-  args.insert(args.end(), node.settings.begin(), node.settings.end());
+  args.append_range(settings_);
+  args.append_range(node.settings);
   std::vector<char*> pointers;
   for (std::string& arg : args) pointers.push_back(arg.data());
   pointers.push_back(nullptr);
@@ -354,7 +354,7 @@ bool Processes::HaveConverged(const std::vector<std::string>& keys) {
     std::map<std::string, int> facts;
     for (size_t i : running()) {
       const std::string text = Run(i, {"RING", "SLOT", std::to_string(slot)});
-      if (text.find("is-home|yes") == std::string::npos) continue;
+      if (!text.contains("is-home|yes")) continue;
       const size_t digest = text.find("digest|");
       ++facts[text.substr(digest, text.find("|rows|") - digest)];
     }

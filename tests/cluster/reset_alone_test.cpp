@@ -73,9 +73,8 @@ TEST_F(ResetOfOneTest, ResetIsRefusedWithKeysAndDropsEverythingElse) {
   EXPECT_EQ(Run({"SMEMBERS", "set"}), "a");
   EXPECT_EQ(Run({"SAVE"}), "OK");
   EXPECT_EQ(Run({"FLUSHALL"}), "OK");
-  auto blocked = std::async(std::launch::async, [this] {
-    return nodes_.ClientOf(0, 60).Run({"BLPOP", "list", "0"});
-  });
+  auto blocked =
+      std::async(std::launch::async, [this] { return nodes_.ClientOf(0, 60).Run({"BLPOP", "list", "0"}); });
   ASSERT_TRUE(Eventually([&] { return FieldOf(Run({"INFO", "clients"}), "blocked_clients") == "1"; }));
   EXPECT_EQ(Run({"CLUSTER", "RESET", "SOFT"}), "OK");
   EXPECT_EQ(blocked.get(), "-CONNECTION");

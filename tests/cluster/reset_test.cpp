@@ -104,7 +104,7 @@ TEST_F(ResetTest, RedisCliDeletesANodeWithoutAShareAndAddsItAgain) {
   ASSERT_TRUE(Eventually(
       [&] {
         const std::string status = nodes_.Run(0, {"RING", "STATUS"});
-        return IsSettled() && status.find("weight=0 zone=- coordinates=0 home-of=0") != std::string::npos;
+        return IsSettled() && status.contains("weight=0 zone=- coordinates=0 home-of=0");
       },
       60));
   const Output deleted = RedisCli(del_node);

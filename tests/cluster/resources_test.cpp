@@ -177,9 +177,8 @@ TEST(MemoryTest, NodeGetsHugePagesOnlyWellBelowItsSettings) {
     const Client greedy = ClientThatReadsNoReplies(nodes);
     EXPECT_TRUE(Eventually([&] { return !MayGetHugePages(nodes.pid(0)); }));
   }
-  EXPECT_TRUE(Eventually([&] {
-    return nodes.Run(0, {"MEMORY", "PURGE"}) == "OK" && MayGetHugePages(nodes.pid(0));
-  }));
+  EXPECT_TRUE(
+      Eventually([&] { return nodes.Run(0, {"MEMORY", "PURGE"}) == "OK" && MayGetHugePages(nodes.pid(0)); }));
 }
 
 void ExpectLoadOfALargeSetAfter(int signal) {

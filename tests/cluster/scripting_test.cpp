@@ -168,9 +168,8 @@ TEST_F(ScriptingTest, AnEndlessScriptInOneSlotEndsWhereverItRuns) {
 TEST_F(ScriptingTest, WaitCoversUndeclaredKeys) {
   ASSERT_EQ(client_.Run({"EVAL", "return redis.call('incr', 'n')", "0"}), "1");
   ASSERT_TRUE(client_.Send({"WAIT", "3", "0"}));  // blocks only if the client has written something
-  EXPECT_TRUE(Eventually([&] {
-    return FieldOf(nodes_.Run(0, {"INFO", "clients"}), "blocked_clients") == "1";
-  }));
+  EXPECT_TRUE(
+      Eventually([&] { return FieldOf(nodes_.Run(0, {"INFO", "clients"}), "blocked_clients") == "1"; }));
 }
 
 // The first run does not wait for the reply of INCR, and so goes on past its error.

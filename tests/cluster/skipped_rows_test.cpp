@@ -55,7 +55,7 @@ class SkippedRowsTest : public ::testing::Test {
   static std::string Field(size_t i) { return "field:" + std::to_string(1000 + i); }
   static size_t FieldsIn(const std::string& text) {
     size_t found = 0;
-    for (size_t i = 0; i < kFields; ++i) found += text.find(Field(i)) != std::string::npos ? 1U : 0U;
+    for (size_t i = 0; i < kFields; ++i) found += text.contains(Field(i)) ? 1U : 0U;
     return found;
   }
   std::string Info(size_t node, const std::string& field) {

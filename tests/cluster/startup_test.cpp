@@ -63,8 +63,8 @@ TEST(StartupTest, AcceptsEveryDirectiveOfRedis) {
     std::string text;
     for (std::string line; std::getline(file, line);) {
       const size_t name = line.find_first_not_of(' ', line.find(' '));
-      const bool asks_for_password = line.find(" requirepass ") != std::string::npos;
-      const bool announces = line.find(" cluster-announce-") != std::string::npos;
+      const bool asks_for_password = line.contains(" requirepass ");
+      const bool announces = line.contains(" cluster-announce-");
       if (!line.starts_with("#") && !asks_for_password && !announces) text += line.substr(name) + "\n";
     }
     return text;
@@ -93,7 +93,7 @@ class Supervisor {
     return heard_;
   }
   bool Hears(const std::string& line) {
-    return Eventually([&] { return Heard().find(line) != std::string::npos; });
+    return Eventually([&] { return Heard().contains(line); });
   }
 
   const std::string path;
@@ -135,8 +135,7 @@ TEST(StartupTest, StaysInTheForegroundAsTheFirstProcessOfAContainer) {
       std::ostringstream log;
       log << std::ifstream(dir + "/log").rdbuf();
       return ::access((dir + "/socket").c_str(), F_OK) == 0 &&
-             log.str().find("'daemonize' has no effect: a container ends with its first process") !=
-                 std::string::npos;
+             log.str().contains("'daemonize' has no effect: a container ends with its first process");
     });
     const bool stays = ::waitpid(first, &status, WNOHANG) == 0;
     ::kill(first, SIGKILL);

@@ -191,7 +191,7 @@ TEST_F(UsersTest, NoRightComesBackAfterAPartition) {
   for (size_t node = 0; node < 3; ++node) {
     EXPECT_TRUE(Eventually([&] {
       const std::string app = At(node, "ACL GETUSER app");
-      return app.find("-get") != std::string::npos && app.find("-del") != std::string::npos;
+      return app.contains("-get") && app.contains("-del");
     }));
     EXPECT_EQ(At(node, "ACL USERS"), "app|default|reborn");
   }
@@ -271,8 +271,7 @@ TEST_F(UsersTest, PasswordsAreShownAndStoredNowhere) {
         "HELLO 2 AUTH app sesame3", "ACL DRYRUN app AUTH sesame", "ECHO end"})
     At(0, line);
   std::string shown = At(0, "SLOWLOG GET 100") + At(0, "INFO everything") + At(0, "ACL LIST");
-  for (std::string line; line.find("\"end\"") == std::string::npos && monitor.connected();)
-    shown += line = monitor.Receive();
+  for (std::string line; !line.contains("\"end\"") && monitor.connected();) shown += line = monitor.Receive();
   EXPECT_THAT(shown,
               AllOf(HasSubstr("SETUSER|(redacted)"), HasSubstr("\"HELLO\""), Not(HasSubstr("sesame"))));
   const std::string log = nodes_.Log(0);

@@ -29,9 +29,8 @@ TEST(WaitTest, CountsTheCopiesThroughAnyNode) {
   nodes.Kill(2, SIGSTOP);
   // Both nodes must have noticed. Otherwise one might forward a write to the stopped node.
   for (size_t node : {0u, 1u}) {
-    ASSERT_TRUE(Eventually([&] {
-      return FieldOf(nodes.Run(node, {"INFO", "dynamo"}), "members_alive") == "2";
-    }));
+    ASSERT_TRUE(
+        Eventually([&] { return FieldOf(nodes.Run(node, {"INFO", "dynamo"}), "members_alive") == "2"; }));
   }
   for (size_t node : {0u, 1u}) {
     Client client = nodes.ClientOf(node);

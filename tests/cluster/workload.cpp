@@ -15,7 +15,7 @@ std::vector<std::string> Workload::Verify(const Processes& nodes) {
   const std::scoped_lock lock(mutex_);
   complaints_.clear();
   DoVerify(nodes);
-  complaints_.insert(complaints_.end(), unexpected_.begin(), unexpected_.end());
+  complaints_.append_range(unexpected_);
   return complaints_;
 }
 

@@ -341,7 +341,7 @@ class WideBlocking : public testing::Test {
   }
   void Start(Reply* reply, const std::shared_ptr<BlockedCall>& blocked = nullptr) {
     std::vector<std::string_view> args = {"BLPOP"};
-    args.insert(args.end(), keys_.begin(), keys_.end());
+    args.append_range(keys_);
     args.emplace_back("0");
     cluster_.Start(args, reply, blocked);
     cluster_.Settle();

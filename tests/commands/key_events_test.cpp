@@ -47,7 +47,7 @@ void ReplayKeyEvents(storage::KeyEventClasses classes, bool one_slot) {
     std::ifstream file(entry.path());
     for (std::string line; std::getline(file, line);) {
       if (line.empty() || line.starts_with('#')) continue;
-      while (!one_slot && line.find("{t}") != std::string::npos) line.erase(line.find("{t}"), 3);
+      while (!one_slot && line.contains("{t}")) line.erase(line.find("{t}"), 3);
       const size_t arrow = line.find(" =>");
       const Events expected = RecordedEvents(line.substr(arrow + 3), classes);
       const Events events = harness.KeyEventsOf([&] { harness.Run(line.substr(0, arrow)); }, classes);

@@ -193,7 +193,7 @@ TEST_F(NarrowFetchTest, PagesAreThoseOfAWholeSort) {
                    std::to_string(static_cast<int>(random() % 35) - 2), std::to_string(random() % 6)};
     for (int i = 0; i < 4; ++i) {
       const Words& option = options[random() % options.size()];
-      words.insert(words.end(), option.begin(), option.end());
+      words.append_range(option);
     }
     const auto result_at = [&](uint32_t level) {
       cluster_.feature_level = level;

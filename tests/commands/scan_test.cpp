@@ -41,7 +41,7 @@ Walk ScanAll(FakeCluster* cluster, const std::vector<std::string_view>& options,
   std::string cursor = "0";
   do {
     std::vector<std::string_view> args = {"scan", cursor};
-    args.insert(args.end(), options.begin(), options.end());
+    args.append_range(options);
     const Page page = ParsePage(cluster->Run(args));
     walk.keys.insert(page.keys.begin(), page.keys.end());
     walk.largest_page = std::max(walk.largest_page, page.keys.size());

@@ -100,7 +100,7 @@ std::string RandomCommand(std::mt19937* random) {
   std::string line;
   for (char c : kPatterns[(*random)() % std::size(kPatterns)]) {
     if (c == '?') c = kKeys[(*random)() % kKeys.size()];
-    if (kKeys.find(c) != std::string_view::npos) line += "{t}";
+    if (kKeys.contains(c)) line += "{t}";
     line += c == '#' ? std::to_string((*random)() % 12) : std::string(1, c);
   }
   return line;

@@ -19,7 +19,7 @@ Response Fails(const std::string& detail) {
 /// Builds a call from a command name, keys, and the arguments between them.
 std::vector<std::string_view> Call(std::string_view name, const std::vector<std::string>& words) {
   std::vector<std::string_view> args = {name};
-  args.insert(args.end(), words.begin(), words.end());
+  args.append_range(words);
   return args;
 }
 
@@ -409,7 +409,7 @@ TEST(FirstOfTest, AnErrorEndsTheSearch) {
 
 std::vector<std::string_view> MgetOf(const std::vector<std::string>& keys) {
   std::vector<std::string_view> args = {"mget"};
-  args.insert(args.end(), keys.begin(), keys.end());
+  args.append_range(keys);
   return args;
 }
 

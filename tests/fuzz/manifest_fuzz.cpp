@@ -17,8 +17,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (!names.ok()) return 0;
   ORRERY_CHECK(!names->empty() && std::set(names->begin(), names->end()).size() == names->size());
   for (const std::string& name : *names)
-    ORRERY_CHECK(!name.empty() && name.find('/') == std::string::npos &&
-                 name.find('\0') == std::string::npos);
+    ORRERY_CHECK(!name.empty() && !name.contains('/') && !name.contains('\0'));
   names->emplace_back(size, 'x');  // longer than any other name
   const auto extended = parse("\nfile " + names->back() + " seq 9 type i\n");
   ORRERY_CHECK(extended.ok() && *extended == *names);

@@ -125,8 +125,7 @@ TEST(RdbReaderTest, ReadsTheFilesOfRealServers) {
   for (const std::string& server : kSampleServers) {
     Lines lines = LinesOf(SampleFile(server));
     // Its IDs come from the clock.
-    std::erase_if(lines,
-                  [](const std::string& line) { return line.find("newer-stream") != std::string::npos; });
+    std::erase_if(lines, [](const std::string& line) { return line.contains("newer-stream"); });
     std::sort(lines.begin(), lines.end());
     EXPECT_EQ(lines, ExpectedOf(server)) << server;
   }

@@ -295,7 +295,7 @@ TEST(ClusterAdmissionTest, WhoHasLeftDoesNotSaySoBeforeSomebodyKnows) {
   const auto has_said = [&] {
     const auto& logged = net.node(4).logged;
     return std::any_of(logged.begin(), logged.end(),
-                       [](const std::string& line) { return line.find("has left") != std::string::npos; });
+                       [](const std::string& line) { return line.contains("has left"); });
   };
   EXPECT_TRUE(net.control(4).view()->is_removed);
   EXPECT_FALSE(net.control(4).view()->is_removal_known);

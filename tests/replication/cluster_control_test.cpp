@@ -297,9 +297,7 @@ TEST(ClusterControlTest, ANodeThatWasRemovedFillsNobodysLog) {
   flap();
   const size_t lines = net.node(1).logged.size();
   const size_t own_lines = net.node(4).logged.size();
-  const auto is_refusal = [](const std::string& line) {
-    return line.find("may not join") != std::string::npos;
-  };
+  const auto is_refusal = [](const std::string& line) { return line.contains("may not join"); };
   const auto& logged = net.node(1).logged;
   EXPECT_EQ(std::count_if(logged.begin(), logged.end(), is_refusal), 1);
   for (int i = 0; i < 5; ++i) flap();

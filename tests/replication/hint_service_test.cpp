@@ -349,8 +349,8 @@ TEST_F(HintServiceTest, OffersForManySlotsAreAllAnswered) {
   std::vector<SlotId> slots;
   for (SlotId slot = 0; slot < kSlotCount; ++slot) {
     const auto homes = net_.Homes(slot);
-    const bool ours = std::find(homes.begin(), homes.end(), home_.id.value) != homes.end();
-    const bool theirs = std::find(homes.begin(), homes.end(), 4u) != homes.end();
+    const bool ours = std::ranges::contains(homes, home_.id.value);
+    const bool theirs = std::ranges::contains(homes, 4u);
     if (!ours || theirs) continue;
     slots.push_back(slot);
     ASSERT_TRUE(fallback_.hints.Keep(home_.id, fallback_.Set(slot, "k", "v")).ok());

@@ -115,7 +115,7 @@ class SeedNet : public ControlNet {
 };
 
 inline bool Says(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
+  return text.contains(part);
 }
 
 }  // namespace orrery::replication

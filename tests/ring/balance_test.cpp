@@ -78,7 +78,7 @@ class Cluster {
     while (members_.size() < count) {
       const size_t batch = std::min(count - members_.size(), members_.size() / 64 + 1);
       const std::vector<RingMember> newcomers = Newcomers(batch);
-      members_.insert(members_.end(), newcomers.begin(), newcomers.end());
+      members_.append_range(newcomers);
     }
   }
 

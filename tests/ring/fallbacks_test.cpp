@@ -15,7 +15,7 @@ std::vector<NodeId> HomesAndFallbacks(const Ring& ring, SlotId slot) {
   const auto homes = ring.Homes(slot);
   const std::vector<NodeId> fallbacks = ring.Fallbacks(slot);
   std::vector<NodeId> all(homes.begin(), homes.end());
-  all.insert(all.end(), fallbacks.begin(), fallbacks.end());
+  all.append_range(fallbacks);
   return all;
 }
 

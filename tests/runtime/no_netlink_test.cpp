@@ -33,7 +33,7 @@ bool ForbidNetlink() {
 
 TEST(ListenAddressTest, FindsTheAddressOfThisMachineWithoutNetlink) {
   const std::string host = AddressOfThisMachine();
-  if (host.find(':') != std::string::npos) GTEST_SKIP() << "this machine has no IPv4 address";
+  if (host.contains(':')) GTEST_SKIP() << "this machine has no IPv4 address";
   enum { kSame = 0, kOther = 1, kMayNot = 2 };
   const pid_t child = fork();
   if (child == 0) _exit(!ForbidNetlink() ? kMayNot : AddressOfThisMachine() == host ? kSame : kOther);

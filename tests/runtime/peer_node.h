@@ -69,7 +69,7 @@ class RecordingTransport : public PeerEvents {
 
   bool Noted(const std::string& part) const {
     for (const std::string& line : notes) {
-      if (line.find(part) != std::string::npos) return true;
+      if (line.contains(part)) return true;
     }
     return false;
   }

@@ -235,7 +235,7 @@ TEST(ConfigFileTest, ReplacementKeepsTheOwner) {
   const TemporaryFile file("old");
   if (chown(file.path.c_str(), 1, 2) != 0) GTEST_SKIP() << "only root may give a file away";
   ASSERT_TRUE(ReplaceFile(file.path, "new").ok());
-  struct stat facts {};
+  struct stat facts{};
   ASSERT_EQ(stat(file.path.c_str(), &facts), 0);
   EXPECT_EQ(facts.st_uid, 1U);
   EXPECT_EQ(facts.st_gid, 2U);

@@ -101,9 +101,7 @@ TEST_P(InfoFieldsTest, HasRedisFieldsInRedisOrder) {
   TestServer server;
   TestClient client(server.port());
   std::vector<std::string> ours = FieldsOf(client.Ask("info " + std::string(GetParam().name)));
-  std::erase_if(ours, [&](const std::string& field) {
-    return std::find(expected.begin(), expected.end(), field) == expected.end();
-  });
+  std::erase_if(ours, [&](const std::string& field) { return !std::ranges::contains(expected, field); });
   EXPECT_EQ(ours, expected);
 }
 

@@ -185,7 +185,7 @@ TEST(RedisConfTest, ReadsFilesAsEditorsLeaveThem) {
       replaced("\n", "  \t\n"),         replaced("port", "  PORT"), replaced("1gb", "1GB"),
       plain.substr(0, plain.size() - 1)};
   for (const std::string& text : variants) {
-    if (text.find("a\tb") != std::string::npos) continue;
+    if (text.contains("a\tb")) continue;
     EXPECT_EQ(ErrorOf(text), "") << text;
     EXPECT_EQ(*ParseConfig(text), wanted) << text;
   }

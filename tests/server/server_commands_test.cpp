@@ -270,9 +270,8 @@ TEST(WaitTest, AsksAboutTheSlotsThatTheClientWrote) {
   client.Ask("set bar 1");
   client.Ask("get other");
   EXPECT_EQ(client.Ask("wait 1 0"), "1");
-  server.threads[0]->Call([&] {
-    EXPECT_EQ(server.nodes[0]->awaited, (std::vector<SlotId>{SlotOf("bar"), SlotOf("foo")}));
-  });
+  server.threads[0]->Call(
+      [&] { EXPECT_EQ(server.nodes[0]->awaited, (std::vector<SlotId>{SlotOf("bar"), SlotOf("foo")})); });
   EXPECT_EQ(client.Ask("wait a 0"), "ERR value is not an integer or out of range");
   EXPECT_EQ(client.Ask("wait 0 a"), "ERR timeout is not an integer or out of range");
   EXPECT_EQ(client.Ask("wait 0 -1"), "ERR timeout is negative");
@@ -374,9 +373,8 @@ TEST(DebugTest, CutsAndHealsLinks) {
   TestServer server("enable-debug-command local\n", 2);
   TestClient client(server.port());
   EXPECT_EQ(client.Ask("debug link drop 127.0.0.1:7002 " + NodeId{3}.ToName()), "OK");
-  server.OnEveryLoop([&](size_t i) {
-    EXPECT_EQ(server.nodes[i]->blocked, (std::set<NodeId>{NodeId{2}, NodeId{3}}));
-  });
+  server.OnEveryLoop(
+      [&](size_t i) { EXPECT_EQ(server.nodes[i]->blocked, (std::set<NodeId>{NodeId{2}, NodeId{3}})); });
   EXPECT_EQ(client.Ask("debug link heal 127.0.0.1:7002"), "OK");
   server.OnEveryLoop([&](size_t i) { EXPECT_EQ(server.nodes[i]->blocked, (std::set<NodeId>{NodeId{3}})); });
   EXPECT_EQ(client.Ask("debug link heal"), "OK");

@@ -30,7 +30,7 @@ TEST(ListenTest, TakesClientsOnAUnixSocket) {
   {
     TestServer server("unixsocket " + path + "\nunixsocketperm 700\n");
     EXPECT_EQ(server.port(), 0);  // as in Redis, `port 0` then disables TCP
-    struct stat file {};
+    struct stat file{};
     ASSERT_EQ(stat(path.c_str(), &file), 0);
     EXPECT_EQ(file.st_mode & 0777, 0700u);
     const std::unique_ptr<redisContext, decltype(&redisFree)> client(redisConnectUnix(path.c_str()),

@@ -118,7 +118,7 @@ class TestServer {
 };
 
 inline bool Has(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
+  return text.contains(part);
 }
 
 /// Waits until INFO clients has this line.

@@ -52,7 +52,7 @@ void Cluster::ChooseSlots() {
   while (slots_.size() < options_.slots) {
     std::string tag = "{" + std::to_string(random_.Below(100'000)) + "}";
     const SlotId slot = SlotOf(tag);
-    if (std::find(slots_.begin(), slots_.end(), slot) != slots_.end()) continue;
+    if (std::ranges::contains(slots_, slot)) continue;
     slots_.push_back(slot);
     tags_.push_back(std::move(tag));
   }
@@ -97,12 +97,12 @@ const ring::Ring& Cluster::ring() {
 }
 
 bool Cluster::IsMember(size_t node) const {
-  return std::find(members_.begin(), members_.end(), node) != members_.end();
+  return std::ranges::contains(members_, node);
 }
 
 std::vector<size_t> Cluster::Machines() const {
   std::vector<size_t> machines = members_;
-  machines.insert(machines.end(), leaving_.begin(), leaving_.end());
+  machines.append_range(leaving_);
   return machines;
 }
 

@@ -199,7 +199,7 @@ class Search {
 bool IsModelled(const std::string& command) {
   static constexpr std::array kCommands = {"SET",    "GET", "INCR",   "DECRBY", "GETSET",    "SETNX",
                                            "APPEND", "DEL", "GETDEL", "GETEX",  "PEXPIREAT", "PERSIST"};
-  return std::find(kCommands.begin(), kCommands.end(), command) != kCommands.end();
+  return std::ranges::contains(kCommands, command);
 }
 
 std::string WhyNotLinearizable(std::vector<KeyStep> steps, uint64_t epoch_ms) {

@@ -19,7 +19,7 @@ bool Rotates(const Operation& operation) {
 }
 
 bool Gives(const std::string& reply, const std::string& value) {
-  return reply.find("$" + std::to_string(value.size()) + "\r\n" + value + "\r\n") != std::string::npos;
+  return reply.contains("$" + std::to_string(value.size()) + "\r\n" + value + "\r\n");
 }
 
 /// Whether the client got a definite reply to its command.

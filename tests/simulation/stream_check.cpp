@@ -28,7 +28,7 @@ std::vector<std::string> LeadingIds(const std::string& reply) {
 }
 
 bool HasId(const std::vector<std::string>& ids, StreamId id) {
-  return std::find(ids.begin(), ids.end(), id.ToText()) != ids.end();
+  return std::ranges::contains(ids, id.ToText());
 }
 
 // If the read of another stream has ended with UNKNOWN, so does the XREADGROUP. The entries stay pending.

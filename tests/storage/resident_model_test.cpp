@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdlib>
 #include <deque>
@@ -236,7 +237,7 @@ class ResidentModel {
     }
     for (auto& row : ReadAll(*store_, Table::kSlots, std::string(1, '\0')))
       now_.back().insert(std::move(row));
-    Expect(kept == unsynced ? now_ == states_.back() : std::ranges::count(states_, now_) > 0, "a recovery");
+    Expect(kept == unsynced ? now_ == states_.back() : std::ranges::contains(states_, now_), "a recovery");
     states_ = {now_};
     Open();
   }

@@ -306,13 +306,11 @@ TEST_F(StreamTypeTest, TheWalkForOneConsumerSkipsTheBacklogOfOthers) {
 
 TEST_F(StreamTypeTest, AcknowledgementWinsOverAConcurrentClaim) {
   RunEverywhere(AddAndDeliver("12"));
-  RunApart(
-      [](StreamKey& key) {
-        ConsumerGroup(&key, "g").Acknowledge({1, 0});
-      },
-      [](StreamKey& key) {
-        for (const uint64_t ms : {1U, 2U}) ConsumerGroup(&key, "g").UpdatePending({{ms, 0}, "bob", 0, 2});
-      });
+  RunApart([](StreamKey& key) { ConsumerGroup(&key, "g").Acknowledge({1, 0}); },
+           [](StreamKey& key) {
+             for (const uint64_t ms : {1U, 2U})
+               ConsumerGroup(&key, "g").UpdatePending({{ms, 0}, "bob", 0, 2});
+           });
   Run(b_, [](StreamKey& key) {
     EXPECT_EQ(ConsumerGroup(&key, "g").PendingCounts(), (std::map<std::string, uint64_t>{{"bob", 1}}));
   });

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -15,7 +16,7 @@ namespace orrery {
 /// Writes the lowest `bytes` bytes of the value, and returns their end. REQUIRES: 0 < bytes <= 8.
 inline char* WriteBigEndian(uint64_t value, size_t bytes, char* out) {
   char digits[sizeof(value)];
-  StoreLittle(__builtin_bswap64(value << (64 - 8 * bytes)), digits);
+  StoreLittle(std::byteswap(value << (64 - 8 * bytes)), digits);
   return std::copy_n(digits, bytes, out);
 }
 
@@ -27,7 +28,7 @@ inline void AppendBigEndian(uint64_t value, size_t bytes, std::string* out) {
 
 /// The number in the first eight bytes. Missing bytes count as zero.
 inline uint64_t ReadBigEndian64(std::string_view bytes) {
-  if (bytes.size() >= sizeof(uint64_t)) return __builtin_bswap64(LoadLittle<uint64_t>(bytes.data()));
+  if (bytes.size() >= sizeof(uint64_t)) return std::byteswap(LoadLittle<uint64_t>(bytes.data()));
   // A read from a padded copy would have to wait until that copy is in the cache.
   uint64_t number = 0;
   for (size_t i = 0; i < bytes.size(); ++i)

@@ -2,7 +2,7 @@
 
 // Provides absl::InlinedVector.
 //
-// GCC 12 wrongly warns that the inline elements of an empty vector are uninitialized.
+// GCC wrongly warns that the inline elements of an empty vector are uninitialized.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wuninitialized"
 #ifndef __clang__

@@ -17,7 +17,7 @@ class ZoneCount {
   /// Returns whether the node brings a new zone. REQUIRES: it was not added before.
   bool Add(NodeId node) {
     const std::string_view zone = view_.ZoneOf(node);
-    if (!zone.empty() && std::ranges::find(zones_, zone) != zones_.end()) return false;
+    if (!zone.empty() && std::ranges::contains(zones_, zone)) return false;
     zones_.push_back(zone);
     return true;
   }

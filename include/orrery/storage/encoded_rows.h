@@ -58,7 +58,7 @@ class EncodedRows {
     AddPiece(SharedBytes::Of(std::move(piece)), 1);
   }
   void AddAll(const EncodedRows& more) {
-    pieces_.insert(pieces_.end(), more.pieces_.begin(), more.pieces_.end());
+    pieces_.append_range(more.pieces_);
     size_ += more.size_;
     bytes_ += more.bytes_;
   }

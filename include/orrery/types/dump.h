@@ -35,8 +35,7 @@ inline constexpr uint16_t kFieldExpiryDumpVersion = 12;
 inline constexpr uint64_t kDumpFieldDeadlineMaxMs = (uint64_t{1} << 46) - 1;
 inline constexpr size_t kDumpFooterBytes = 10;  ///< the version and the checksum
 
-std::string WriteDump(
-    const DumpValue& value, const AfterElement& after_element = [] {});
+std::string WriteDump(const DumpValue& value, const AfterElement& after_element = [] {});
 /// A dump without the version and the checksum.
 std::string WriteDumpBody(const DumpValue& value, const AfterElement& after_element);
 /// Whether the version is supported and the checksum matches.

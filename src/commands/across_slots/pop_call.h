@@ -43,8 +43,8 @@ class PopCall {
  private:
   std::vector<std::string_view> ArgumentsWith(const Keys& keys) const {
     std::vector<std::string_view> args(before_.begin(), before_.end());
-    args.insert(args.end(), keys.begin(), keys.end());
-    args.insert(args.end(), after_.begin(), after_.end());
+    args.append_range(keys);
+    args.append_range(after_);
     return args;
   }
 

@@ -13,7 +13,7 @@ namespace orrery::commands {
 // undone.
 
 inline bool HasTime(std::string_view version) {
-  return version.find('@') != std::string_view::npos;
+  return version.contains('@');
 }
 inline std::string_view HashOfVersion(std::string_view version) {
   return version.substr(0, version.find('@'));

@@ -56,7 +56,7 @@ class RowsReply {
  private:
   bool HasOwnCell(const causality::Row& row) const {
     const causality::Dot& own = context_.transaction.context().dot;
-    return std::ranges::find(row.cells, own, &causality::Cell::dot) != row.cells.end();
+    return std::ranges::contains(row.cells, own, &causality::Cell::dot);
   }
 
   CommandContext& context_;

@@ -53,7 +53,7 @@ std::string_view CategoryOfGroup(std::string_view group) {
 
 bool HasWord(std::string_view text, std::string_view word) {
   const auto words = Words(text);
-  return std::find(words.begin(), words.end(), word) != words.end();
+  return std::ranges::contains(words, word);
 }
 
 bool FollowsFromFlags(uint32_t flags, std::string_view category) {

@@ -29,7 +29,7 @@ constexpr RefusalTexts kRefusalTexts[] = {
 };
 
 // The names may contain braces themselves, so the text is read only once.
-std::string WordingOf(const Refusal& refusal, std::string_view RefusalTexts::*which, std::string_view user) {
+std::string WordingOf(const Refusal& refusal, std::string_view RefusalTexts::* which, std::string_view user) {
   std::string_view rest = kRefusalTexts[static_cast<size_t>(refusal.reason)].*which;
   std::string text;
   for (size_t gap = rest.find('{'); gap != std::string_view::npos; gap = rest.find('{')) {

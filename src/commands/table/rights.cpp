@@ -20,7 +20,7 @@ constexpr std::string_view kAbsentNames =
     "cluster|setslot cluster|slaves @array @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk";
 
 acl::KeyAccess AccessOfFlags(std::string_view flags) {
-  const auto has = [&](std::string_view flag) { return flags.find(flag) != std::string_view::npos; };
+  const auto has = [&](std::string_view flag) { return flags.contains(flag); };
   const bool writes = has("insert") || has("update") || has("delete");
   return static_cast<acl::KeyAccess>((has("access") ? acl::kRead : 0) | (writes ? acl::kWrite : 0));
 }

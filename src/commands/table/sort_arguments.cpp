@@ -22,7 +22,7 @@ SortArguments ParseSort(Args args, bool may_store) {
       i += 2;
     } else if (EqualsIgnoringCase(args[i], "by") && args_left >= 1) {
       sort.by = args[++i];
-      sort.sorts = sort.sorts && sort.by.find('*') != std::string_view::npos;
+      sort.sorts = sort.sorts && sort.by.contains('*');
     } else if (EqualsIgnoringCase(args[i], "get") && args_left >= 1) {
       sort.gets.push_back(args[++i]);
     } else if (may_store && EqualsIgnoringCase(args[i], "store") && args_left >= 1) {
@@ -35,7 +35,7 @@ SortArguments ParseSort(Args args, bool may_store) {
 }
 
 bool NamesKeys(std::string_view pattern) {
-  return pattern != "#" && pattern.find('*') != std::string_view::npos;
+  return pattern != "#" && pattern.contains('*');
 }
 
 std::optional<SlotId> SlotOfPattern(std::string_view pattern) {

@@ -8,7 +8,7 @@ namespace orrery::replication {
 namespace {
 
 bool IsIpv6(const std::string& host) {
-  return host.find(':') != std::string::npos;
+  return host.contains(':');
 }
 
 bool IsNumericHost(const std::string& host) {

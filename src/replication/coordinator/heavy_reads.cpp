@@ -22,7 +22,7 @@ void HeavyReads::OnHeavyRead(const Request& request, size_t rows) {
 }
 
 bool HeavyReads::IsLikeAHeavyOne(const Request& request) const {
-  return MayBePutOff(request) && std::ranges::find(names_, request.args[0]) != names_.end() &&
+  return MayBePutOff(request) && std::ranges::contains(names_, request.args[0]) &&
          !ORRERY_MUTATION("reads-never-put-off");
 }
 

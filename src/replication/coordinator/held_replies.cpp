@@ -50,8 +50,7 @@ void HeldReplies::AfterCommit(const std::vector<SlotId>& changed, const Release&
   };
   if (!late_.empty()) {
     for (const SlotId slot : changed) {
-      ReleaseLate(
-          slot, [&](const causality::Dot& after) { return count_if_here(slot, after); }, release);
+      ReleaseLate(slot, [&](const causality::Dot& after) { return count_if_here(slot, after); }, release);
     }
   }
   for (auto& [slot, held] : arrived_) {

@@ -28,7 +28,7 @@ ZoneCount ZonesOf(const ShardContext& context, const Participants& participants)
 void PreferMissingZones(ZoneCount zones, std::vector<NodeId>* fallbacks) {
   std::vector<NodeId> first, rest;
   for (const NodeId node : *fallbacks) (zones.Add(node) ? first : rest).push_back(node);
-  first.insert(first.end(), rest.begin(), rest.end());
+  first.append_range(rest);
   *fallbacks = std::move(first);
 }
 

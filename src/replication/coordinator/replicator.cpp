@@ -49,7 +49,7 @@ std::optional<Participants> Replicator::UpdateParticipants(CoordinatedSlot* slot
     if (!target.is_fallback() && !context_.IsHome(slot->id, target.node)) slot->quorum.Forget(target.node);
   }
   for (const Participant& target : slot->participants.others) {
-    const bool is_new = std::find(before.others.begin(), before.others.end(), target) == before.others.end();
+    const bool is_new = !std::ranges::contains(before.others, target);
     if (is_new && target.is_fallback()) SendUnsettled(*slot, target);
   }
   return before;

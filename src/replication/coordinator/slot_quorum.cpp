@@ -124,9 +124,8 @@ uint64_t SlotQuorum::Settle(size_t write_quorum, const ClusterView* view, const 
   };
   if (!base_settled_) {
     const auto& entries = base_.counters().entries();
-    base_settled_ = std::all_of(entries.begin(), entries.end(), [&](const auto& entry) {
-      return on_enough({entry.actor, entry.counter});
-    });
+    base_settled_ = std::all_of(entries.begin(), entries.end(),
+                                [&](const auto& entry) { return on_enough({entry.actor, entry.counter}); });
     if (!base_settled_) return settled_;
   }
   while (!unsettled_.empty() && on_enough(unsettled_.front().dot)) unsettled_.pop_front();

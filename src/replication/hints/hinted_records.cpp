@@ -15,7 +15,7 @@ void HintedRecords::Load() {
 
 void HintedRecords::OnHintAdded(NodeId home, std::string_view event_bytes) {
   // Few events touch a record, and searching costs less than decoding.
-  if (event_bytes.find(storage::kCommitRecordsRow) == std::string_view::npos) return;
+  if (!event_bytes.contains(storage::kCommitRecordsRow)) return;
   causality::Event event;
   if (!causality::DecodeEvent(event_bytes, &event) || ORRERY_MUTATION("hinted-records-ignored")) return;
   for (const causality::RowChange& change : event.changes) {

@@ -129,7 +129,7 @@ void IncarnationPruner::Ask(Step step) {
   for (auto& [slot, asked] : round_->slots) {
     const auto homes = context_.Homes(slot);
     for (const NodeId member : members_) {
-      const bool is_home = std::find(homes.begin(), homes.end(), member) != homes.end();
+      const bool is_home = std::ranges::contains(homes, member);
       if (member == context_.self.node || (step == Step::kAgree && !is_home)) continue;
       asks[member].entries.push_back({slot, HomesHash(slot), asked.incarnations});
       asked.awaited.insert(member);

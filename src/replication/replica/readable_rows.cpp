@@ -82,7 +82,7 @@ void ReadableRows::CheckTotals() {
 }
 
 std::vector<KeyRange> ReadableRows::TakeHoles() {
-  holes_.insert(holes_.end(), unknown_.begin(), unknown_.end());
+  holes_.append_range(unknown_);
   return std::move(holes_);
 }
 

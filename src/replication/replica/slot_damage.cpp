@@ -56,7 +56,7 @@ Status SlotReplica::NoteLoss(const SlotLoss& loss) {
     ForgetLoss(id_, store_);
     return Status::Ok();
   }
-  unknown_rows_.insert(unknown_rows_.end(), loss.rows.begin(), loss.rows.end());
+  unknown_rows_.append_range(loss.rows);
   return Status::Corruption("some of its rows do not match its clock, or were lost with a table file");
 }
 

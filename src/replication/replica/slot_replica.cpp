@@ -49,7 +49,7 @@ std::string SlotKey(SlotId slot) {
 void CopyWithout(const Row& row, const std::vector<causality::CellId>& removed, Row* rest) {
   rest->cells.clear();
   for (const causality::Cell& cell : row.cells) {
-    if (std::find(removed.begin(), removed.end(), cell.id()) == removed.end()) rest->cells.push_back(cell);
+    if (!std::ranges::contains(removed, cell.id())) rest->cells.push_back(cell);
   }
 }
 

@@ -40,9 +40,8 @@ bool FrozenIncarnations::Forbids(SlotId slot, const Dot& dot) const {
 bool FrozenIncarnations::Forbids(SlotId slot, const causality::SlotClock& clock) const {
   if (!IsFrozen(slot)) return false;
   const auto& entries = clock.counters().entries();
-  return std::any_of(entries.begin(), entries.end(), [&](const auto& entry) {
-    return Forbids(slot, Dot{entry.actor, entry.counter});
-  });
+  return std::any_of(entries.begin(), entries.end(),
+                     [&](const auto& entry) { return Forbids(slot, Dot{entry.actor, entry.counter}); });
 }
 
 void FrozenIncarnations::OnPruned(SlotId slot) {

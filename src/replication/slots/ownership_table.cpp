@@ -18,7 +18,7 @@ uint64_t HashOf(const PlacementRecord& record) {
 }
 
 bool Contains(std::span<const NodeId> nodes, NodeId node) {
-  return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
+  return std::ranges::contains(nodes, node);
 }
 
 }  // namespace
@@ -177,7 +177,7 @@ std::vector<PlacementRecord> OwnershipTable::RecordsOfChunk(size_t chunk) const 
   std::vector<PlacementRecord> records;
   for (size_t slot = chunk * kChunkSlots; slot < (chunk + 1) * kChunkSlots; ++slot) {
     const auto& of_slot = slots_[slot].records;
-    records.insert(records.end(), of_slot.begin(), of_slot.end());
+    records.append_range(of_slot);
   }
   return records;
 }

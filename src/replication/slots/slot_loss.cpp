@@ -36,8 +36,7 @@ void NoteInSlot(const LostRange& range, SlotId slot, SlotLoss* loss) {
   KeyRange rows;
   if (LeadingSlot(range.first) == slot) rows.begin = WithoutSlot(range.first);
   if (LeadingSlot(range.last) == slot) rows.end = WithoutSlot(range.last) + '\0';
-  if (std::find(loss->rows.begin(), loss->rows.end(), rows) == loss->rows.end())
-    loss->rows.push_back(std::move(rows));
+  if (!std::ranges::contains(loss->rows, rows)) loss->rows.push_back(std::move(rows));
 }
 
 void NoteAll(std::map<SlotId, SlotLoss>* losses) {

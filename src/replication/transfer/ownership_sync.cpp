@@ -183,7 +183,7 @@ void OwnershipSync::OnDigests(NodeId from, const OwnershipDigestsMessage& messag
   for (size_t chunk = 0; chunk < OwnershipTable::kChunks; ++chunk) {
     if (message.digests[chunk] == context_.placements.digests()[chunk]) continue;
     const auto of_chunk = context_.placements.RecordsOfChunk(chunk);
-    records.records.insert(records.records.end(), of_chunk.begin(), of_chunk.end());
+    records.records.append_range(of_chunk);
   }
   // Some records may be from this turn, so they must wait for the commit.
   if (!records.records.empty()) context_.outbox->SendDurable(from, records);

@@ -34,7 +34,7 @@ std::vector<LargeClient> LargestClients(ClientList& list) {
 /// The largest clients that together use at least `excess` bytes.
 std::vector<uint64_t> Choose(const std::vector<std::vector<LargeClient>>& by_loop, uint64_t excess) {
   std::vector<LargeClient> all;
-  for (const auto& candidates : by_loop) all.insert(all.end(), candidates.begin(), candidates.end());
+  for (const auto& candidates : by_loop) all.append_range(candidates);
   std::sort(all.begin(), all.end(),
             [](const LargeClient& a, const LargeClient& b) { return a.bytes > b.bytes; });
   std::vector<uint64_t> chosen;

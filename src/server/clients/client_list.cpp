@@ -174,7 +174,7 @@ void ClientList::OnAnswerForClosed(ClientConnection& client) {
   if (client.in_flight() == 0) ScheduleBurial();
 }
 
-void ClientList::PostOnce(bool ClientList::*is_posted, void (ClientList::*call)()) {
+void ClientList::PostOnce(bool ClientList::* is_posted, void (ClientList::*call)()) {
   if (std::exchange(this->*is_posted, true)) return;
   loop().Post([self = self_, is_posted, call] {
     if (*self == nullptr) return;

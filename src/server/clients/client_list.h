@@ -110,7 +110,7 @@ class ClientList {
   void GiveTurns();
   void WatchLines();
   /// Calls the function in a task of its own, because a connection may be in the middle of a call.
-  void PostOnce(bool ClientList::*is_posted, void (ClientList::*call)());
+  void PostOnce(bool ClientList::* is_posted, void (ClientList::*call)());
   void OnClosed(ClientConnection& client);
   void OnAnswerForClosed(ClientConnection& client);
   void ScheduleBurial() { PostOnce(&ClientList::burial_scheduled_, &ClientList::Bury); }

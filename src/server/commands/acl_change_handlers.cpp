@@ -69,7 +69,7 @@ void AclSetUser(ServerCall& call) {
 
 void AclDelUser(ServerCall& call) {
   const std::vector<std::string> names(call.args.begin() + 2, call.args.end());
-  if (std::ranges::count(names, acl::kDefaultUser) > 0)
+  if (std::ranges::contains(names, acl::kDefaultUser))
     return call.reply.Error("ERR The 'default' user cannot be removed");
   const auto deleted = std::make_shared<int64_t>(0);
   const auto plan = [names, deleted](UserChanges& changes) {

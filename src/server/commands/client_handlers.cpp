@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <string>
 
 #include "server/commands/client_filter.h"
@@ -47,7 +48,7 @@ void Capa(ServerCall& call) {
 }
 
 /// Sets the flag from ON or OFF in the third argument.
-void Switch(ServerCall& call, bool Session::*flag) {
+void Switch(ServerCall& call, bool Session::* flag) {
   if (call.ArgIs(2, "on")) {
     call.session().*flag = true;
   } else if (call.ArgIs(2, "off")) {
@@ -224,7 +225,7 @@ void Unblock(ServerCall& call) {
     return blocked != nullptr;
   };
   call.worker.state().Gather<bool>(call.worker, ask, [answer](const std::vector<bool>& found) {
-    if (std::find(found.begin(), found.end(), true) == found.end()) answer(false);
+    if (!std::ranges::contains(found, true)) answer(false);
   });
 }
 

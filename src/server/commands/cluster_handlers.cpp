@@ -79,7 +79,7 @@ void Links(ServerCall& call) {
   const ReplyTicket ticket = call.Defer();
   const auto done = [ticket, protocol = call.session().protocol](const std::vector<LoopFacts>& loops) {
     std::vector<LinkFacts> links;
-    for (const LoopFacts& facts : loops) links.insert(links.end(), facts.links.begin(), facts.links.end());
+    for (const LoopFacts& facts : loops) links.append_range(facts.links);
     ticket.Answer(MakeReply(protocol, [&](resp::ReplyWriter& reply) {
       reply.Array(links.size());
       for (const LinkFacts& link : links) WriteLink(link, reply);

@@ -80,8 +80,7 @@ uint16_t PortOfFace(const InfoData& data) {
 std::string BackupLines(const NodeAccess& node) {
   const BackupRecord record = ReadBackupRecord(*node.Catalog());
   const auto one_line = [](std::string text) {
-    std::ranges::replace_if(
-        text, [](char c) { return c == '\r' || c == '\n'; }, ' ');
+    std::ranges::replace_if(text, [](char c) { return c == '\r' || c == '\n'; }, ' ');
     return text;
   };
   const FinishedBackup& latest = record.latest;

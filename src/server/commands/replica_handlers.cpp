@@ -102,7 +102,7 @@ void ReplicaOf(ServerCall& call) {
       });
 }
 
-void Role(ServerCall& call) {
+void ReportRole(ServerCall& call) {
   Following& following = call.worker.following();
   if (!following.is_active()) {
     call.reply.Array(3);
@@ -164,7 +164,7 @@ ReplicaInfo DescribeReplica(Worker& worker) {
 
 std::span<const ServerCommand> ReplicaHandlers() {
   static constexpr ServerCommand kCommands[] = {
-      {"replicaof", ReplicaOf, true}, {"slaveof", ReplicaOf, true}, {"role", Role}};
+      {"replicaof", ReplicaOf, true}, {"slaveof", ReplicaOf, true}, {"role", ReportRole}};
   return kCommands;
 }
 

@@ -155,7 +155,7 @@ void Digest(ServerCall& call) {
   using Lines = std::vector<SlotLine>;
   const auto done = [ticket, options, protocol = call.session().protocol](const std::vector<Lines>& loops) {
     Lines all;
-    for (const Lines& lines : loops) all.insert(all.end(), lines.begin(), lines.end());
+    for (const Lines& lines : loops) all.append_range(lines);
     std::sort(all.begin(), all.end(), [](const SlotLine& a, const SlotLine& b) { return a.slot < b.slot; });
     ticket.Answer(MakeReply(protocol, [&](resp::ReplyWriter& reply) {
       if (!options.per_slot) return reply.BulkString(fmt::format("{:016x}", Combine(all)));

@@ -59,7 +59,7 @@ std::string SetSyncOption(std::string_view option, std::string_view text, SyncOp
       return "ERR Unsupported rdb-filter-only option: " + std::string(text);
     options->wants_keys = false;
     options->wants_functions = !value.empty();
-  } else if (std::ranges::count(kIgnored, name) == 0) {
+  } else if (!std::ranges::contains(kIgnored, name)) {
     return "ERR Unrecognized REPLCONF option: " + std::string(option);
   }
   return {};

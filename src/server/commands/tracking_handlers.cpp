@@ -122,7 +122,7 @@ void Tracking(ServerCall& call) {
   };
   const auto start = [&worker = call.worker, client = &call.client(), request, is_nested = call.is_nested(),
                       ticket = call.Defer()](const std::vector<bool>& found) {
-    if (std::ranges::count(found, true) == 0) return ticket.Answer(fmt::format("-{}\r\n", kNoRedirectTarget));
+    if (!std::ranges::contains(found, true)) return ticket.Answer(fmt::format("-{}\r\n", kNoRedirectTarget));
     StartTracking(worker, *client, request);
     // The reads of this EXEC have already run, without tracking.
     if (is_nested) SendInvalidation(*client, {});

@@ -21,7 +21,7 @@ bool IsCompared(const Setting& setting) {
   constexpr std::string_view kFixedAtStart[] = {"databases", "failure-detection-timeout", "max-clock-drift",
                                                 "replication-factor", "slot-transfer"};
   return (MayBeShared(setting) && !setting.has(Setting::kInert)) ||
-         std::ranges::find(kFixedAtStart, setting.name) != std::end(kFixedAtStart);
+         std::ranges::contains(kFixedAtStart, setting.name);
 }
 
 std::string CatalogNameOf(const Setting& setting) {

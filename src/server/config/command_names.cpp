@@ -15,7 +15,7 @@ constexpr std::string_view kAbsentCommands[] = {"failover", "host:",   "pfselfte
                                                 "sflush",   "stralgo", "swapdb",     "trimslots"};
 
 bool IsCommand(std::string_view name) {
-  return commands::CommandTable::Get().Find(name) != nullptr || std::ranges::count(kAbsentCommands, name) > 0;
+  return commands::CommandTable::Get().Find(name) != nullptr || std::ranges::contains(kAbsentCommands, name);
 }
 
 }  // namespace

@@ -67,7 +67,7 @@ Status WriteAndSync(int fd, std::string_view text, const std::string& path) {
 std::vector<std::string> FindFiles(const std::filesystem::path& folder, const std::string& pattern) {
   std::string escaped;
   for (const char c : folder.string()) {
-    if (c == '\\' || kWildcards.find(c) != std::string_view::npos) escaped += '\\';
+    if (c == '\\' || kWildcards.contains(c)) escaped += '\\';
     escaped += c;
   }
   glob_t found{};
@@ -80,7 +80,7 @@ std::vector<std::string> FindFiles(const std::filesystem::path& folder, const st
 
 /// Only root may give a file away, so a failure to do that does not count.
 Status TakePermissions(int fd, const std::string& from_path) {
-  struct stat old {};
+  struct stat old{};
   if (stat(from_path.c_str(), &old) != 0) return Status::Ok();  // mkostemp has allowed only the owner
   if (fchown(fd, old.st_uid, old.st_gid) != 0) std::ignore = fchown(fd, static_cast<uid_t>(-1), old.st_gid);
   return fchmod(fd, old.st_mode & 0777) == 0 ? Status::Ok() : FileError("can't keep the mode of", from_path);
@@ -172,7 +172,7 @@ Result<std::string> ReadWholeFile(const std::string& path) {
   }
   std::string lines = text.str();
   // With only carriage returns, a comment in the first line would hide all settings.
-  if (lines.find('\n') == std::string::npos) std::replace(lines.begin(), lines.end(), '\r', '\n');
+  if (!lines.contains('\n')) std::replace(lines.begin(), lines.end(), '\r', '\n');
   return lines;
 }
 

@@ -76,7 +76,7 @@ Result<SeedAddress> ParseSeedAddress(std::string_view text) {
 }
 
 std::string ToText(const SeedAddress& address) {
-  const bool v6 = address.host.find(':') != std::string::npos;
+  const bool v6 = address.host.contains(':');
   return (v6 ? "[" + address.host + "]" : address.host) + ":" + std::to_string(address.port) + "@" +
          std::to_string(address.peer_port);
 }

@@ -107,8 +107,7 @@ Result<DeclaredUsers> ReadAclFile(const Config& config) {
   DeclaredUsers users;
   std::string line;
   for (int number = 1; std::getline(in, line); ++number) {
-    std::ranges::replace_if(
-        line, [](char c) { return c == '\t' || c == '\r'; }, ' ');
+    std::ranges::replace_if(line, [](char c) { return c == '\t' || c == '\r'; }, ' ');
     if (Status s = ReadAclLine(line, config, &users); !s.ok())
       return Status::Invalid(config.aclfile + ":" + std::to_string(number) + ": " + s.message());
   }

@@ -29,7 +29,7 @@ std::optional<std::string> ReadFileDirective(std::span<const std::string> words,
   if (is("loadmodule")) return LoadModule(words);
   if (is("sentinel"))
     return "there is no Sentinel here: the nodes of a cluster take over for each other by themselves";
-  if (words[0].find('.') != std::string::npos) {
+  if (words[0].contains('.')) {
     return words.size() < 2 ? "Module config specified without value" : "there are no modules here";
   }
   return std::nullopt;

@@ -90,7 +90,7 @@ std::string CheckHostName(std::string_view word) {
 
 std::string CheckFileName(Kind kind, std::string_view name, std::string_view word) {
   if (word.empty()) return std::string(name) + " can't be empty";
-  if (word.find('/') == std::string_view::npos) return {};
+  if (!word.contains('/')) return {};
   return std::string(name) + " can't be a path, just a " +
          (kind == Kind::kDirectoryName ? "dirname" : "filename");
 }

@@ -21,7 +21,7 @@ std::string ParseKeyEvents(std::span<const std::string> words, Config* config) {
   std::string letters = words[0];
   if (letters.find_first_not_of(known) != std::string::npos)
     return "Invalid event class character. Use '" + known + "'.";
-  const auto has = [&](char letter) { return letters.find(letter) != std::string::npos; };
+  const auto has = [&](char letter) { return letters.contains(letter); };
   if (has('A')) letters += kUsualLetters;
   config->key_events = {ClassesOf(letters), has('K'), has('E')};
   return {};

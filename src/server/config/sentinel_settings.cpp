@@ -44,7 +44,7 @@ Setting MasterNames() {
 }  // namespace
 
 std::vector<Setting> SentinelSettings() {
-  const auto port = [](std::string_view name, uint16_t Config::*member) {
+  const auto port = [](std::string_view name, uint16_t Config::* member) {
     return Number(name, member, 0, UINT16_MAX, Setting::kImmutable);
   };
   return {

@@ -33,7 +33,7 @@ std::string Join(const std::vector<std::string>& words) {
   return joined;
 }
 
-Setting Bind(std::string_view name, std::vector<std::string> Config::*member) {
+Setting Bind(std::string_view name, std::vector<std::string> Config::* member) {
   Setting setting{name, {}, Setting::kManyWords | kImmutable, {}, {}};
   setting.parse = [=](std::span<const std::string> words, Config* config) -> std::string {
     if (words.size() > 16) return "wrong number of arguments";
@@ -163,7 +163,7 @@ Setting MaxmemoryClients() {
   return setting;
 }
 
-Setting MemoryOrAuto(std::string_view name, std::optional<uint64_t> Config::*field, uint32_t flags = 0) {
+Setting MemoryOrAuto(std::string_view name, std::optional<uint64_t> Config::* field, uint32_t flags = 0) {
   Setting setting{name, {}, flags, {}, {}};
   setting.parse = [field](std::span<const std::string> words, Config* config) -> std::string {
     uint64_t bytes = 0;
@@ -180,7 +180,7 @@ Setting MemoryOrAuto(std::string_view name, std::optional<uint64_t> Config::*fie
 }
 
 /// A size, or -1.
-Setting MemoryOrNone(std::string_view name, int64_t Config::*field) {
+Setting MemoryOrNone(std::string_view name, int64_t Config::* field) {
   Setting setting = Number(name, field, -1, kInt64Max);
   setting.parse = [field, number = setting.parse](std::span<const std::string> words,
                                                   Config* config) -> std::string {
@@ -219,7 +219,7 @@ Setting Percentiles() {
 }
 
 /// A single word without spaces, for names that nodes send each other.
-Setting Name(std::string_view name, std::string Config::*member, size_t length_max, bool may_be_empty,
+Setting Name(std::string_view name, std::string Config::* member, size_t length_max, bool may_be_empty,
              uint32_t flags = kImmutable) {
   Setting setting = Text(name, member, flags);
   setting.parse = [=](std::span<const std::string> words, Config* config) -> std::string {
@@ -319,7 +319,7 @@ std::vector<Setting> FaceSettings() {
 Setting DbFileName() {
   Setting setting = Text("dbfilename", &Config::dbfilename, Setting::kProtected);
   setting.parse = [store = setting.parse](std::span<const std::string> words, Config* config) -> std::string {
-    const bool is_path = words[0].find('/') != std::string::npos;
+    const bool is_path = words[0].contains('/');
     return is_path ? "dbfilename can't be a path, just a filename" : store(words, config);
   };
   return setting;

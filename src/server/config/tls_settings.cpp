@@ -7,7 +7,7 @@ namespace orrery::server {
 std::vector<Setting> TlsSettings() {
   using runtime::TlsProof;
   constexpr uint32_t kTls = Setting::kTls;
-  const auto port = [](std::string_view name, uint16_t Config::*member) {
+  const auto port = [](std::string_view name, uint16_t Config::* member) {
     return Number(name, member, 0, UINT16_MAX, Setting::kImmutable);
   };
   return {

@@ -16,7 +16,7 @@ constexpr size_t kBytesShown = 160;
 
 Json TrafficJson(const TrafficHistory::Series& series) {
   using Second = TrafficHistory::Second;
-  const auto column = [&](uint64_t Second::*figure) {
+  const auto column = [&](uint64_t Second::* figure) {
     return Json::Array(series.seconds, [figure](const Second& second) { return second.*figure; });
   };
   return Json::Object({{"end_s", series.end_unix_s},

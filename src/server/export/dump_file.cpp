@@ -16,7 +16,7 @@ bool HeaderHas(const std::filesystem::path& path, std::string_view text) {
   constexpr size_t kHeaderBytes = 96;
   std::string header(kHeaderBytes, '\0');
   std::ifstream(path, std::ios::binary).read(header.data(), kHeaderBytes);
-  return header.find(text) != std::string::npos;
+  return header.contains(text);
 }
 
 std::optional<struct stat> StatOfFile(const std::filesystem::path& path) {

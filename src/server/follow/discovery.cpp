@@ -64,7 +64,7 @@ Discovery::Discovery(Environment* environment, const Address& source, const std:
 }
 
 void Discovery::Remember(const Address& address) {
-  if (!address.host.empty() && std::ranges::count(addresses_, address) == 0) addresses_.push_back(address);
+  if (!address.host.empty() && !std::ranges::contains(addresses_, address)) addresses_.push_back(address);
 }
 
 void Discovery::Tick() {
@@ -107,7 +107,7 @@ void Discovery::OnBytes(std::string_view bytes) {
 }
 
 void Discovery::OnInfo(const std::string& reply) {
-  const auto has = [&](std::string_view field) { return reply.find(field) != std::string::npos; };
+  const auto has = [&](std::string_view field) { return reply.contains(field); };
   // It may be a node of this very cluster, whose keys a full sync would destroy.
   if (has("\norrery_version:")) return OnBroken("the source is an Orrery node");
   if (!has("\nredis_version:")) return OnBroken(kNotRedis);

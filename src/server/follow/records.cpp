@@ -11,7 +11,7 @@ constexpr char kOrderEntry[] = "follow/order";
 constexpr char kDirectiveEntry[] = "follow/directive";
 constexpr char kReportEntry[] = "follow/report";
 
-constexpr uint64_t LinkStatus::*kLinkNumbers[] = {
+constexpr uint64_t LinkStatus::* kLinkNumbers[] = {
     &LinkStatus::sync_number,    &LinkStatus::read_offset,
     &LinkStatus::snapshot_bytes, &LinkStatus::snapshot_read_bytes,
     &LinkStatus::full_syncs,     &LinkStatus::partial_syncs,

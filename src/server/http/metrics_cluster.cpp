@@ -72,7 +72,7 @@ void WritePeerMetrics(const NodeHealth& health, Exposition* out) {
       if (value) out->Sample({{"peer", ClientAddress(*member)}, {"peer_id", member->id.ToHex()}}, *value);
     }
   };
-  const auto seconds = [&](auto LinkTiming::*figure) {
+  const auto seconds = [&](auto LinkTiming::* figure) {
     return [&health, figure](NodeId node) -> std::optional<double> {
       const auto peer = health.peers.find(node);
       if (peer == health.peers.end()) return std::nullopt;

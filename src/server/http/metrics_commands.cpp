@@ -66,7 +66,7 @@ void WriteLatency(const UsedCommand& command, Exposition* out) {
 
 void WriteCommandMetrics(const ServerState& server, Exposition* out) {
   const std::deque<UsedCommand> used = UsedCommands(server);
-  const auto write = [&](std::string_view name, std::string_view help, Counter CommandStats::*figure) {
+  const auto write = [&](std::string_view name, std::string_view help, Counter CommandStats::* figure) {
     out->Begin(name, help);
     for (const UsedCommand& command : used)
       out->Sample<uint64_t>({{"command", command.name}}, command.stats.*figure);

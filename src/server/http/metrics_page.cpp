@@ -9,7 +9,7 @@ namespace orrery::server {
 namespace {
 
 struct ClientFigure {
-  Counter LoopMetrics::*figure;
+  Counter LoopMetrics::* figure;
   std::string_view name;
   std::string_view help;
 };

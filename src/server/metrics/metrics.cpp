@@ -8,25 +8,25 @@ namespace {
 /// Keeps a hostile stream of distinct error codes from growing the table. Redis has the same limit.
 constexpr size_t kErrorKindsMax = 128;
 
-constexpr Counter LoopMetrics::*kEventCounters[] = {&LoopMetrics::connections_received,
-                                                    &LoopMetrics::connections_rejected,
-                                                    &LoopMetrics::commands,
-                                                    &LoopMetrics::net_input_bytes,
-                                                    &LoopMetrics::net_output_bytes,
-                                                    &LoopMetrics::reads,
-                                                    &LoopMetrics::writes,
-                                                    &LoopMetrics::output_limit_closed,
-                                                    &LoopMetrics::query_limit_closed,
-                                                    &LoopMetrics::timed_out,
-                                                    &LoopMetrics::turns,
-                                                    &LoopMetrics::busy_us,
-                                                    &LoopMetrics::evicted_clients};
-constexpr Counter LoopMetrics::*kGauges[] = {
+constexpr Counter LoopMetrics::* kEventCounters[] = {&LoopMetrics::connections_received,
+                                                     &LoopMetrics::connections_rejected,
+                                                     &LoopMetrics::commands,
+                                                     &LoopMetrics::net_input_bytes,
+                                                     &LoopMetrics::net_output_bytes,
+                                                     &LoopMetrics::reads,
+                                                     &LoopMetrics::writes,
+                                                     &LoopMetrics::output_limit_closed,
+                                                     &LoopMetrics::query_limit_closed,
+                                                     &LoopMetrics::timed_out,
+                                                     &LoopMetrics::turns,
+                                                     &LoopMetrics::busy_us,
+                                                     &LoopMetrics::evicted_clients};
+constexpr Counter LoopMetrics::* kGauges[] = {
     &LoopMetrics::blocked_clients,     &LoopMetrics::pending_replies, &LoopMetrics::input_buffer_bytes,
     &LoopMetrics::output_buffer_bytes, &LoopMetrics::script_vm_bytes, &LoopMetrics::function_vm_bytes,
     &LoopMetrics::tracking_clients,    &LoopMetrics::tracked_keys,    &LoopMetrics::tracked_items};
-constexpr Counter LoopMetrics::*kPeaks[] = {&LoopMetrics::input_buffer_max, &LoopMetrics::output_buffer_max};
-constexpr Figure<double> LoopMetrics::*kRates[] = {
+constexpr Counter LoopMetrics::* kPeaks[] = {&LoopMetrics::input_buffer_max, &LoopMetrics::output_buffer_max};
+constexpr Figure<double> LoopMetrics::* kRates[] = {
     &LoopMetrics::commands_rate,   &LoopMetrics::input_rate,       &LoopMetrics::output_rate,
     &LoopMetrics::peer_input_rate, &LoopMetrics::peer_output_rate, &LoopMetrics::turns_rate,
     &LoopMetrics::busy_us_rate};

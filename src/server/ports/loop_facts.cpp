@@ -25,7 +25,7 @@ void LoopFacts::Add(const LoopFacts& other) {
     mine->events += theirs.events;
     mine->bytes += theirs.bytes;
   }
-  links.insert(links.end(), other.links.begin(), other.links.end());
+  links.append_range(other.links);
   slots_held += other.slots_held;
   slots_in_service += other.slots_in_service;
   rows += other.rows;

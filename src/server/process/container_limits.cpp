@@ -25,7 +25,7 @@ std::vector<std::string> Split(const std::string& text, char separator) {
 }
 
 bool Contains(const std::vector<std::string>& parts, std::string_view wanted) {
-  return std::find(parts.begin(), parts.end(), wanted) != parts.end();
+  return std::ranges::contains(parts, wanted);
 }
 
 /// Where a hierarchy of groups is mounted: `folder` shows the group `top`.

@@ -65,7 +65,7 @@ class FileSink final : public spdlog::sinks::base_sink<std::mutex> {
   using File = spdlog::sinks::basic_file_sink_st;
 
   ino_t InodeAtPath() const {
-    struct stat facts {};
+    struct stat facts{};
     return stat(path_.c_str(), &facts) == 0 ? facts.st_ino : 0;
   }
   // After a failure, the old file serves until the path changes again.

@@ -47,11 +47,11 @@ void ReportCrashesTo(const std::string& logfile) {
   logfile.copy(crash_file, sizeof(crash_file) - 1);
   void* frame = nullptr;
   backtrace(&frame, 1);  // the first call loads a library
-  struct sigaction report {};
+  struct sigaction report{};
   report.sa_handler = ReportCrash;
   report.sa_flags = SA_RESETHAND;
   for (const int number : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT}) {
-    struct sigaction old {};
+    struct sigaction old{};
     if (sigaction(number, nullptr, &old) == 0 && old.sa_handler == SIG_DFL)
       sigaction(number, &report, nullptr);
   }

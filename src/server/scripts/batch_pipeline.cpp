@@ -48,7 +48,7 @@ void BatchPipeline::AddScript(commands::Statement statement, bool may_overlap, c
   script.statements.push_back(std::move(statement));
   if (may_overlap && queue_.empty() && commands::ArgumentBytes(script.statements) <= kGroupBytesMax) {
     const Slots slots = DeclaredSlots(script.statements);
-    if (slots.size() == 1 && std::ranges::count(side_by_side_, slots[0]) == 0)
+    if (slots.size() == 1 && !std::ranges::contains(side_by_side_, slots[0]))
       return RunBesideOthers(slots[0], std::move(script), caller);
   }
   Enqueue(std::move(script), caller);

@@ -12,8 +12,8 @@ PipelineRole PipelineRoleOf(const commands::CommandSpec& spec) {
   constexpr std::string_view kAddingGroups[] = {"list", "set", "sorted-set", "geo", "stream"};
   constexpr std::string_view kStoringGroups[] = {"string", "bitmap", "hyperloglog", "hash", "dynamo"};
   if ((spec.flags & commands::kDenyOom) == 0) return PipelineRole::kNone;
-  if (std::ranges::count(kAddingGroups, spec.group) > 0) return PipelineRole::kAddition;
-  return std::ranges::count(kStoringGroups, spec.group) > 0 ? PipelineRole::kStore : PipelineRole::kNone;
+  if (std::ranges::contains(kAddingGroups, spec.group)) return PipelineRole::kAddition;
+  return std::ranges::contains(kStoringGroups, spec.group) ? PipelineRole::kStore : PipelineRole::kNone;
 }
 
 }  // namespace

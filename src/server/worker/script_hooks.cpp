@@ -20,8 +20,7 @@ void LogForScript(Log* log, scripting::LogLevel script_level, std::string_view m
   const LogLevel level = kLevels[static_cast<size_t>(script_level)];
   if (!log->Wants(level)) return;
   std::string line(message.substr(0, kMessageBytesMax));
-  std::replace_if(
-      line.begin(), line.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
+  std::replace_if(line.begin(), line.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
   log->Write(level, line);
 }
 

@@ -31,6 +31,8 @@ std::string ExecutablePath() {
 
 }  // namespace
 
+ServerState::ServerState(size_t loops, uint64_t unread_max) : ServerContext(loops), clients(unread_max) {}
+
 void ServerState::Post(size_t index, std::function<void(Worker&)> task) {
   Worker& worker = *workers[index];
   worker.loop().Post([&worker, task = std::move(task)] { task(worker); });

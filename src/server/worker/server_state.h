@@ -39,7 +39,7 @@ struct SaveState {
 /// State shared by a server's loops. Each field is a constant pointer, an atomic, or guarded by a lock that
 /// only rare commands take. Owned by the Server; outlives its workers.
 struct ServerState : ServerContext {
-  ServerState(size_t loops, uint64_t unread_max) : ServerContext(loops), clients(unread_max) {}
+  ServerState(size_t loops, uint64_t unread_max);
 
   std::vector<std::unique_ptr<Worker>> workers;
 

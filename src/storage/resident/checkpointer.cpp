@@ -68,7 +68,7 @@ size_t Checkpointer::SliceEntries() const {
 
 // Takes the oldest third of the needed records. REQUIRES: the oldest is before records_end_max.
 void Checkpointer::BeginSweep(uint64_t records_end_max) {
-  sweep_.emplace();
+  sweep_ = Sweep();
   size_t& bytes = sweep_->bytes;
   for (const RowJournal::Record& record : journal_.needed()) {
     if (record.number >= records_end_max || bytes > journal_.needed_bytes() / 3) break;

@@ -138,7 +138,7 @@ Status ResidentStore::RedoEdit(const resident::Change& change) {
   const auto before = View(change.table, change.key);
   if (before.status().code() == StatusCode::kCorruption) {
     const std::string key(change.key);
-    if (std::ranges::count(lost_rows_, key, &LostRange::first) == 0)
+    if (!std::ranges::contains(lost_rows_, key, &LostRange::first))
       lost_rows_.push_back({change.table, key, key});
     return Status::Ok();
   }

@@ -28,7 +28,7 @@ namespace orrery::storage::resident {
 inline constexpr std::array kResidentTables = {Table::kRows, Table::kCounts, Table::kExpiry, Table::kIndex};
 
 constexpr bool IsResident(Table table) {
-  return std::ranges::find(kResidentTables, table) != kResidentTables.end();
+  return std::ranges::contains(kResidentTables, table);
 }
 
 /// The entries of one table and slot, sorted by key, and what is known about the gaps between them. It has

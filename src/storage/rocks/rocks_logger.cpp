@@ -13,7 +13,7 @@ namespace {
 
 // CompactionPauser reports this once, in its own words.
 bool IsOfStoppedCompaction(std::string_view text) {
-  return text.find(CompactionGuard::kNoRoom) != std::string_view::npos;
+  return text.contains(CompactionGuard::kNoRoom);
 }
 
 class RocksLogger final : public rocksdb::Logger {

@@ -31,8 +31,8 @@ std::string CompressionOf(const StepSizes& sizes, Table table) {
   const std::vector<rocksdb::CompressionType> supported = rocksdb::GetSupportedCompressions();
   // The journal's records are hardly ever read, and soon deleted.
   if (sizes.compresses && table != Table::kJournal) {
-    if (std::ranges::count(supported, rocksdb::kLZ4Compression) > 0) return "kLZ4Compression";
-    if (std::ranges::count(supported, rocksdb::kSnappyCompression) > 0) return "kSnappyCompression";
+    if (std::ranges::contains(supported, rocksdb::kLZ4Compression)) return "kLZ4Compression";
+    if (std::ranges::contains(supported, rocksdb::kSnappyCompression)) return "kSnappyCompression";
   }
   return "kNoCompression";
 }

@@ -19,7 +19,7 @@ constexpr size_t kFrameBytes = 1 + kOrderBytes + 2;  // of a key prefix, besides
 constexpr std::string_view kRecordPiecesStart = "\xff\xff\xff\xff\xff\xff\xffrecord";
 
 size_t KeyPrefixBytesFor(std::string_view key) {
-  const bool has_nuls = key.find(kNul) != std::string_view::npos;
+  const bool has_nuls = key.contains(kNul);
   return kFrameBytes + key.size() + (has_nuls ? static_cast<size_t>(std::ranges::count(key, kNul)) : 0);
 }
 

@@ -219,7 +219,7 @@ bool RdbValueDecoder::DropRepeats(DumpValue* value) const {
       layout_->form == RdbForm::kHash && value->elements.size() <= step * kOrderedFieldsMax;
   if (!is_listpack && !becomes_listpack) return false;
   const std::vector<bool> repeats = FindRepeats(*value, step);
-  if (std::ranges::count(repeats, true) == 0) return false;
+  if (!std::ranges::contains(repeats, true)) return false;
   EraseMarked(repeats, step, &value->elements);
   EraseMarked(repeats, 1, &value->scored);
   EraseMarked(repeats, 1, &value->field_deadlines_ms);

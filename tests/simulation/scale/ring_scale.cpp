@@ -44,7 +44,7 @@ std::vector<RingMember> GrowingRing::Newcomers(size_t count) const {
 void GrowingRing::GrowTo(size_t count) {
   while (members_.size() < count) {
     const auto newcomers = Newcomers(std::min(count - members_.size(), members_.size() / 64 + 1));
-    members_.insert(members_.end(), newcomers.begin(), newcomers.end());
+    members_.append_range(newcomers);
   }
 }
 

@@ -174,7 +174,7 @@ bool RunUntilFrame(Scenario* s, const std::string& part, uint64_t within_us) {
   const uint64_t until_us = s->cluster().scheduler().now_us() + within_us;
   while (s->cluster().scheduler().now_us() < until_us && s->cluster().Step()) {
     const auto& trace = s->cluster().trace();
-    if (!trace.empty() && trace.back().find(part) != std::string::npos) return true;
+    if (!trace.empty() && trace.back().contains(part)) return true;
   }
   return false;
 }

@@ -43,7 +43,7 @@ class ManySetsScenario : public LongWorkScenario {
   }
   const Call* DeleteAll() {
     Command command = {"DEL"};
-    command.insert(command.end(), keys_.begin(), keys_.end());
+    command.append_range(keys_);
     return Send(home(0), std::move(command));
   }
   uint64_t RowsOf(size_t node) {
@@ -162,7 +162,7 @@ TEST_F(ManySetsScenario, UnionOfManySlotsTakesManyTurns) {
     most_per_turn = std::max(most_per_turn, held - std::min(held, before));
   });
   Command command = {"SUNION"};
-  command.insert(command.end(), keys_.begin(), keys_.end());
+  command.append_range(keys_);
   EXPECT_TRUE(Await(Send(home(0), command)).starts_with("*15"));
   EXPECT_GT(most_per_turn, 0U);
   EXPECT_LE(most_per_turn, 6U) << "three shares of two reads";

@@ -115,7 +115,7 @@ TEST(PartitionScenario, IncrementDuringAPartitionSurvivesADeletionOnTheOtherSide
 // While home(1) receives events only from home(0), reads through home(`entry`) need no probe of their own,
 // which `spared` counts. Then home(1) receives an event from home(2), which the coordinator and its fallbacks
 // cannot reach.
-void ExpectReadSeesWhatCameToTheOtherHome(size_t entry, uint64_t replication::ShardStats::*spared) {
+void ExpectReadSeesWhatCameToTheOtherHome(size_t entry, uint64_t replication::ShardStats::* spared) {
   Scenario s;
   EXPECT_EQ(s.Do(s.home(0), 'c', "SET", {"old"}), "+OK\r\n");
   s.Isolate({s.home(0), s.home(1)});

@@ -96,7 +96,7 @@ void Scenario::RunUntilTraced(const std::string& text) {
   const auto& trace = cluster_.trace();
   for (const std::string* seen = &trace.back(); cluster_.Step(); seen = &trace.back()) {
     for (auto line = trace.rbegin(); &*line != seen; ++line) {
-      if (line->find(text) != std::string::npos) return;
+      if (line->contains(text)) return;
     }
     if (cluster_.scheduler().now_us() > until_us) cluster_.Fail("the trace never showed: " + text);
   }
@@ -118,7 +118,7 @@ void Scenario::Isolate(const std::set<size_t>& nodes, bool cut) {
 Call* Scenario::Send(size_t entry, char key, const std::string& command,
                      const std::vector<std::string>& rest) {
   std::vector<std::string> args = {command, Key(key)};
-  args.insert(args.end(), rest.begin(), rest.end());
+  args.append_range(rest);
   return workload_.Submit(entry, std::move(args));
 }
 

@@ -41,9 +41,7 @@ TEST(TransferScenario, CopyOfATransferThatEndsWithARestartIsDropped) {
   const size_t target = s.away(0);
   EXPECT_EQ(s.Do(s.home(0), 'a', "SET", {"7"}), "+OK\r\n");
   s.RunFor(3'000'000);
-  const auto shard = [&]() -> const auto& {
-    return s.cluster().node(target).ShardOf(s.slot());
-  };
+  const auto shard = [&]() -> const auto& { return s.cluster().node(target).ShardOf(s.slot()); };
   const auto rows = [&] {
     const auto* replica = shard().slots().Find(s.slot());
     return replica == nullptr ? 0 : replica->row_count();
@@ -76,9 +74,7 @@ TEST(TransferScenario, TargetThatHasDroppedItsCopyGetsThePlacementAfterAll) {
     const size_t first = JoinOne(&s), second = JoinOne(&s);
     s.RunUntilTraced("event s" + std::to_string(s.slot()));
     s.RunFor(attempt % 5 * 50'000);
-    const auto shard = [&](size_t node) -> const auto& {
-      return s.cluster().node(node).ShardOf(s.slot());
-    };
+    const auto shard = [&](size_t node) -> const auto& { return s.cluster().node(node).ShardOf(s.slot()); };
     const size_t target = shard(first).context().taking.Contains(s.slot()) ? first : second;
     s.cluster().PauseNode(0);
     s.cluster().node(target).SetWeight(0);

@@ -20,7 +20,7 @@ Command Multi(const std::vector<Command>& statements) {
   Command multi;
   for (const Command& statement : statements) {
     multi.emplace_back(multi.empty() ? "MULTI" : ";");
-    multi.insert(multi.end(), statement.begin(), statement.end());
+    multi.append_range(statement);
   }
   return multi;
 }

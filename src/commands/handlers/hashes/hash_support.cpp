@@ -51,7 +51,7 @@ class FieldCallParser {
   }
 
   /// EX, PX, EXAT, PXAT, or the command's `alternative` to them, which sets the flag.
-  bool TakeExpiry(std::string_view option, std::string_view alternative, bool FieldCall::*flag) {
+  bool TakeExpiry(std::string_view option, std::string_view alternative, bool FieldCall::* flag) {
     const auto expiry = ExpiryOptionOf(option);
     if (!expiry && !Is(option, alternative)) return FailUnknown(option);
     if (call_.deadline_ms || call_.*flag)

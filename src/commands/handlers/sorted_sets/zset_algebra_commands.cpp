@@ -185,9 +185,8 @@ uint64_t VisitCommonMembers(const Call& call, const Visit& visit) {
 ScoredMembers Intersection(const Call& call) {
   ScoredMembers members;
   members.reserve(call.sources.front().key.Count());
-  VisitCommonMembers(call, [&](std::string_view member, double score) {
-    members.push_back({std::string(member), score});
-  });
+  VisitCommonMembers(
+      call, [&](std::string_view member, double score) { members.push_back({std::string(member), score}); });
   return members;
 }
 

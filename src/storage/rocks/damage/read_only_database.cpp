@@ -21,7 +21,7 @@ Result<std::unique_ptr<ReadOnlyDatabase>> ReadOnlyDatabase::Open(const RocksOpti
   for (auto& family : families) family.options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(plain));
   // The database of an earlier version lacks some of today's families.
   if (std::vector<std::string> names; rocksdb::DB::ListColumnFamilies(db_options, options.path, &names).ok())
-    std::erase_if(families, [&](const auto& family) { return std::ranges::count(names, family.name) == 0; });
+    std::erase_if(families, [&](const auto& family) { return !std::ranges::contains(names, family.name); });
   std::unique_ptr<ReadOnlyDatabase> database(new ReadOnlyDatabase());
   rocksdb::DB* db = nullptr;
   const rocksdb::Status opened =

@@ -209,7 +209,7 @@ Status RocksRescue::Salvage(const std::vector<TableFile>& files) {
   std::vector<LostRange> whole = *earlier;
   std::vector<std::string> paths;
   for (const TableFile& file : files) {
-    if (file.is_known_table && std::ranges::count(whole, file.range) == 0) whole.push_back(file.range);
+    if (file.is_known_table && !std::ranges::contains(whole, file.range)) whole.push_back(file.range);
     paths.push_back(file.path);
   }
   if (Status s = Remember(whole); !s.ok()) return s;

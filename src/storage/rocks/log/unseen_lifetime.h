@@ -33,12 +33,8 @@ class UnseenLifetime {
 
  private:
 #ifdef __SANITIZE_THREAD__
-  static void Release(char* order) {
-    __tsan_release(order);
-  }
-  static void Acquire(char* order) {
-    __tsan_acquire(order);
-  }
+  static void Release(char* order) { __tsan_release(order); }
+  static void Acquire(char* order) { __tsan_acquire(order); }
 #else
   static void Release(char* /*order*/) {}
   static void Acquire(char* /*order*/) {}

@@ -94,7 +94,7 @@ void CompactionGuard::OnTableFileCreationStarted(const rocksdb::TableFileCreatio
 // same reason if it cannot write the MANIFEST. That error must stay, because the edit may be on the disk.
 void CompactionGuard::OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* status) {
   if (reason != rocksdb::BackgroundErrorReason::kCompaction || !status->IsNoSpace()) return;
-  if (status->ToString().find("MANIFEST-") == std::string::npos) *status = rocksdb::Status::OK();
+  if (!status->ToString().contains("MANIFEST-")) *status = rocksdb::Status::OK();
 }
 
 }  // namespace orrery::storage

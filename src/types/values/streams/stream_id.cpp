@@ -1,6 +1,7 @@
 #include "orrery/types/stream_id.h"
 
 #include <algorithm>
+#include <bit>
 #include <charconv>
 #include "orrery/base/varint.h"
 
@@ -47,15 +48,15 @@ std::string StreamId::ToText() const {
 
 std::array<char, StreamId::kBytes> StreamId::ToBytes() const {
   std::array<char, kBytes> bytes{};
-  StoreLittle(__builtin_bswap64(ms), bytes.data());
-  StoreLittle(__builtin_bswap64(sequence), bytes.data() + sizeof(ms));
+  StoreLittle(std::byteswap(ms), bytes.data());
+  StoreLittle(std::byteswap(sequence), bytes.data() + sizeof(ms));
   return bytes;
 }
 
 StreamId StreamId::FromBytes(std::string_view bytes) {
   if (bytes.size() != kBytes) return {};
-  return {__builtin_bswap64(LoadLittle<uint64_t>(bytes.data())),
-          __builtin_bswap64(LoadLittle<uint64_t>(bytes.data() + sizeof(ms)))};
+  return {std::byteswap(LoadLittle<uint64_t>(bytes.data())),
+          std::byteswap(LoadLittle<uint64_t>(bytes.data() + sizeof(ms)))};
 }
 
 StreamRange StreamRange::After(StreamId id) {

@@ -148,9 +148,8 @@ bool HasSeenWholeSlot(const Watermark& mark, const storage::Transaction::Context
   if (!mark.seen) return true;
   const auto& counters = context.clock->counters().entries();
   return mark.HasSeen(context.dot) && mark.seen->floors() == context.clock->floors() &&
-         std::all_of(counters.begin(), counters.end(), [&](const auto& last) {
-           return mark.HasSeen({last.actor, last.counter});
-         });
+         std::all_of(counters.begin(), counters.end(),
+                     [&](const auto& last) { return mark.HasSeen({last.actor, last.counter}); });
 }
 
 // Visits the runs that may hold unseen entries, and seeks past the others.
