@@ -27,8 +27,10 @@ endif()
 
 # Debian's GCC does this by default. Without it, the server would depend on dozens of Abseil's libraries.
 add_link_options(LINKER:--as-needed)
-find_program(ORRERY_MOLD mold)
-if(ORRERY_MOLD)
+# mold is quicker, but Debian 13's cannot read the linker scripts of GCC 16.
+include(CheckLinkerFlag)
+check_linker_flag(CXX -fuse-ld=mold ORRERY_MOLD_WORKS)
+if(ORRERY_MOLD_WORKS)
   set(CMAKE_LINKER_TYPE MOLD)
 endif()
 
