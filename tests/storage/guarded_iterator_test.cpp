@@ -118,7 +118,7 @@ TEST_F(GuardedIteratorTest, KeepsTheErrorWhereARangeDeletionBegins) {
                                    [&](const auto& file) { return file.smallest_seqno > older; });
   ASSERT_NE(newest, metadata.end());
   const std::filesystem::path file = newest->directory + "/" + newest->relative_filename;
-  int skipped_without_guard = 0;
+  [[maybe_unused]] int skipped_without_guard = 0;
   for (std::streamoff offset = 0; offset < static_cast<std::streamoff>(newest->size); offset += 200) {
     FlipByte(file, offset);
     ASSERT_NE(Walk(NumberedKey(0), true), Outcome::kRowsSkipped) << "at " << offset;
