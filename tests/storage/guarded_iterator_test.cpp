@@ -118,16 +118,16 @@ TEST_F(GuardedIteratorTest, KeepsTheErrorWhereARangeDeletionBegins) {
                                    [&](const auto& file) { return file.smallest_seqno > older; });
   ASSERT_NE(newest, metadata.end());
   const std::filesystem::path file = newest->directory + "/" + newest->relative_filename;
-  [[maybe_unused]] int skipped_without_guard = 0;
+  int skipped_without_guard = 0;
   for (std::streamoff offset = 0; offset < static_cast<std::streamoff>(newest->size); offset += 200) {
     FlipByte(file, offset);
     ASSERT_NE(Walk(NumberedKey(0), true), Outcome::kRowsSkipped) << "at " << offset;
     skipped_without_guard += WalkWithRocksDbAlone() == Outcome::kRowsSkipped;
     FlipByte(file, offset);
   }
-#if ROCKSDB_MAJOR < 8 || (ROCKSDB_MAJOR == 8 && ROCKSDB_MINOR < 7)
-  EXPECT_GT(skipped_without_guard, 0);
-#endif
+  if (ROCKSDB_MAJOR < 8 || (ROCKSDB_MAJOR == 8 && ROCKSDB_MINOR < 7)) {
+    EXPECT_GT(skipped_without_guard, 0);
+  }
 }
 
 // RocksDB 7.8 also forgets the error in the first block of a level's next file, without any range deletion.
