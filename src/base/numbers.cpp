@@ -22,16 +22,34 @@ bool IsBlank(char c) {
   return c == ' ' || (c >= '\t' && c <= '\r');
 }
 
-/// If the text begins with eight digits, as each deadline does, sets *value to their number. Joins neighbors
-/// to numbers of two, four and eight digits.
-bool TakeEightDigits(std::string_view text, uint64_t* value) {
+constexpr size_t kWordDigits = sizeof(uint64_t);
+
+/// Adds the first `count` digits of a word to the right of *value. Returns false if one is no digit. Joins
+/// neighbors to numbers of two, four and eight digits. REQUIRES: 0 < count <= kWordDigits, and *value is 0
+/// unless the count is kWordDigits.
+bool TakeDigits(const char* text, size_t count, uint64_t* value) {
   constexpr uint64_t kEachByte = 0x0101010101010101;
-  if (text.size() < sizeof(uint64_t)) return false;
-  uint64_t word = LoadLittle<uint64_t>(text.data()) ^ ('0' * kEachByte);
+  uint64_t word = (LoadLittle<uint64_t>(text) ^ ('0' * kEachByte)) << (8 * (kWordDigits - count));
   if (((word | (word + 6 * kEachByte)) & (0xf0 * kEachByte)) != 0) return false;
   word = (10 * word + (word >> 8)) & 0x00ff00ff00ff00ff;
   word = (100 * word + (word >> 16)) & 0x0000ffff0000ffff;
-  *value = (10'000 * word + (word >> 32)) & 0xffffffff;
+  *value = 100'000'000 * *value + ((10'000 * word + (word >> 32)) & 0xffffffff);
+  return true;
+}
+
+/// Returns false if there are other bytes than digits. Each deadline has thirteen, and takes two steps.
+/// REQUIRES: *value is 0, and the number fits.
+bool ParseDigits(std::string_view digits, uint64_t* value) {
+  if (digits.size() < kWordDigits) {
+    return std::ranges::all_of(digits, [value](char digit) {
+      *value = 10 * *value + static_cast<uint64_t>(digit - '0');
+      return digit >= '0' && digit <= '9';
+    });
+  }
+  for (size_t count = (digits.size() - 1) % kWordDigits + 1; !digits.empty(); count = kWordDigits) {
+    if (!TakeDigits(digits.data(), count, value)) return false;
+    digits.remove_prefix(count);
+  }
   return true;
 }
 
@@ -128,13 +146,10 @@ std::optional<int64_t> ParseInteger(std::string_view text) {
   if (text == "0") return 0;
   const std::string_view digits = text.substr(!text.empty() && text[0] == '-' ? 1 : 0);
   if (digits.empty() || digits[0] < '1' || digits[0] > '9') return std::nullopt;
-  // With this limit, the loop cannot overflow. from_chars checks each step, and takes twice as long.
+  // With this limit, nothing can overflow. from_chars checks each step, and takes twice as long.
   if (digits.size() > std::numeric_limits<uint64_t>::digits10) return std::nullopt;
   uint64_t magnitude = 0;
-  for (const char digit : digits.substr(TakeEightDigits(digits, &magnitude) ? sizeof(uint64_t) : 0)) {
-    if (digit < '0' || digit > '9') return std::nullopt;
-    magnitude = 10 * magnitude + static_cast<uint64_t>(digit - '0');
-  }
+  if (!ParseDigits(digits, &magnitude)) return std::nullopt;
   const bool is_negative = digits.size() < text.size();
   if (magnitude > uint64_t{INT64_MAX} + (is_negative ? 1 : 0)) return std::nullopt;
   return static_cast<int64_t>(is_negative ? 0 - magnitude : magnitude);

@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "orrery/base/short_bytes.h"
+
 namespace orrery {
 namespace {
 
@@ -42,7 +44,7 @@ uint16_t Crc16(std::string_view bytes) {
 }
 
 std::string_view HashTag(std::string_view key) {
-  const size_t open = key.find('{');
+  const size_t open = FindByte(key, '{');
   if (open == std::string_view::npos) return key;
   const size_t close = key.find('}', open + 1);
   if (close == std::string_view::npos || close == open + 1) return key;

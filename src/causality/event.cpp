@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "orrery/base/short_bytes.h"
 #include "orrery/causality/voided_set.h"
 
 namespace orrery::causality {
@@ -38,7 +39,7 @@ void EncodeHead(const Event& event, Encoder* out) {
 }
 
 void DecodeChange(Decoder* in, RowChange* change) {
-  change->row_key.assign(in->GetBytes());
+  AssignBytes(in->GetBytes(), &change->row_key);
   const uint64_t removed = in->GetCount(11);
   change->removed.clear();
   change->removed.reserve(removed);

@@ -2,13 +2,15 @@
 
 #include <algorithm>
 
+#include "orrery/base/short_bytes.h"
+
 namespace orrery::causality {
 namespace {
 
 constexpr size_t kCellBytesMin = 20;
-constexpr size_t kCellBytesReserved = 64;   // kind, dot, birth, time and the lengths of payload and past
-constexpr size_t kEntryBytesReserved = 28;  // node, incarnation, counter
-constexpr size_t kPlaceBytesReserved = 2 * Encoder::kVarintBytesMax;
+// The kind, the dot, the time, the birth and the length of the payload.
+constexpr size_t kCellHeadBytesMax = 1 + kDotBytesMax + sizeof(HybridTime) + 2 * kVarintBytesMax;
+constexpr size_t kPlaceBytesMax = 2 * kVarintBytesMax;
 // Added to the kind.
 constexpr uint8_t kHasPlace = 0x10;
 constexpr uint8_t kIsChunked = 0x20;
@@ -21,6 +23,33 @@ auto CellLowerBound(Cells& cells, const CellId& id) {
 
 bool HasVersions(const Cell& cell) {
   return cell.kind == CellKind::kIncrement || cell.is_chunked;
+}
+
+void WriteCell(const Cell& cell, RawEncoder* out) {
+  const int flags = (cell.place.empty() ? 0 : kHasPlace) | (cell.is_chunked ? kIsChunked : 0);
+  out->PutU8(static_cast<uint8_t>(static_cast<uint8_t>(cell.kind) | flags));
+  Encode(cell.dot, out);
+  if (HasVersions(cell)) out->PutVarint(cell.birth);
+  out->PutU64(cell.hlc);
+  if (!cell.place.empty()) {
+    out->PutVarint(cell.hlc - cell.place.time);
+    out->PutVarint(cell.place.index);
+  }
+  out->PutBytes(cell.payload);
+  if (cell.kind == CellKind::kValue) cell.past.Encode(out);
+}
+
+// Unlike an assignment, this need not touch the past, which is nearly always empty.
+void CopyCell(const Cell& from, Cell* to) {
+  auto& [kind, dot, birth, hlc, payload, past, place, is_chunked] = *to;
+  kind = from.kind;
+  dot = from.dot;
+  birth = from.birth;
+  hlc = from.hlc;
+  AssignBytes(from.payload, &payload);
+  if (!past.empty() || !from.past.empty()) past = from.past;
+  place = from.place;
+  is_chunked = from.is_chunked;
 }
 
 Place DecodePlace(Decoder* in, HybridTime hlc) {
@@ -74,7 +103,7 @@ const Cell* Row::Find(const CellId& id) const {
   return it != cells.end() && it->id() == id ? &*it : nullptr;
 }
 
-void Row::Upsert(Cell cell) {
+void Row::Upsert(Cell&& cell) {
   if (cells.empty()) return cells.push_back(std::move(cell));
   const auto it = CellLowerBound(cells, cell.id());
   if (it != cells.end() && it->id() == cell.id()) {
@@ -100,9 +129,13 @@ const Cell* Row::NewestValue() const {
 }
 
 void Row::CopyCellsOf(const Dot& dot, std::vector<Cell>* written) const {
-  const auto has_dot = [&](const Cell& cell) { return cell.dot == dot; };
-  written->resize(static_cast<size_t>(std::ranges::count_if(cells, has_dot)));
-  std::ranges::copy_if(cells, written->begin(), has_dot);
+  size_t count = 0;
+  for (const Cell& cell : cells) {
+    if (cell.dot != dot) continue;
+    if (count == written->size()) written->emplace_back();
+    CopyCell(cell, &(*written)[count++]);
+  }
+  written->resize(count);
 }
 
 VersionVector Row::Clock() const {
@@ -134,25 +167,12 @@ bool IsNewer(const Cell& a, const Cell& b) {
 }
 
 size_t EncodedCellBytesMax(const Cell& cell) {
-  return kCellBytesReserved + (cell.place.empty() ? 0 : kPlaceBytesReserved) + cell.payload.size() +
-         kEntryBytesReserved * cell.past.entries().size();
+  return kCellHeadBytesMax + (cell.place.empty() ? 0 : kPlaceBytesMax) + cell.payload.size() +
+         cell.past.EncodedBytesMax();
 }
 
 void EncodeCell(const Cell& cell, Encoder* out) {
-  PieceEncoder<kCellBytesReserved + kPlaceBytesReserved> head;
-  const int flags = (cell.place.empty() ? 0 : kHasPlace) | (cell.is_chunked ? kIsChunked : 0);
-  head.PutU8(static_cast<uint8_t>(static_cast<uint8_t>(cell.kind) | flags));
-  Encode(cell.dot, &head);
-  if (HasVersions(cell)) head.PutVarint(cell.birth);
-  head.PutU64(cell.hlc);
-  if (!cell.place.empty()) {
-    head.PutVarint(cell.hlc - cell.place.time);
-    head.PutVarint(cell.place.index);
-  }
-  head.PutVarint(cell.payload.size());
-  out->PutRaw(head.bytes());
-  out->PutLarge(cell.payload, Encoder::kVarintBytesMax + kEntryBytesReserved * cell.past.entries().size());
-  if (cell.kind == CellKind::kValue) cell.past.empty() ? out->PutU8(0) : cell.past.Encode(out);
+  out->PutAtMost(EncodedCellBytesMax(cell), [&cell](RawEncoder* raw) { WriteCell(cell, raw); });
 }
 
 void DecodeCell(Decoder* in, Cell* cell) {
@@ -167,8 +187,7 @@ void DecodeCell(Decoder* in, Cell* cell) {
   cell->hlc = in->GetU64();
   cell->place = (first_byte & kHasPlace) != 0 ? DecodePlace(in, cell->hlc) : Place();
   if (cell->kind == CellKind::kExpiry && !cell->place.empty()) in->Fail();
-  cell->payload.clear();
-  cell->payload.append(in->GetBytes());
+  AssignBytes(in->GetBytes(), &cell->payload);
   if (cell->kind == CellKind::kValue && !in->SkipZero()) {
     cell->past = VersionVector::Decode(in);
   } else if (!cell->past.empty()) {
@@ -183,13 +202,13 @@ std::string EncodeRow(const Row& row) {
 }
 
 void EncodeRow(const Row& row, std::string* bytes) {
-  size_t reserved = Encoder::kVarintBytesMax;
-  for (const Cell& cell : row.cells) reserved += EncodedCellBytesMax(cell);
+  size_t bytes_max = kVarintBytesMax;
+  for (const Cell& cell : row.cells) bytes_max += EncodedCellBytesMax(cell);
   bytes->clear();
-  bytes->reserve(reserved);
-  Encoder out(bytes);
-  out.PutVarint(row.cells.size());
-  for (const Cell& cell : row.cells) EncodeCell(cell, &out);
+  Encoder(bytes).PutAtMost(bytes_max, [&row](RawEncoder* out) {
+    out->PutVarint(row.cells.size());
+    for (const Cell& cell : row.cells) WriteCell(cell, out);
+  });
 }
 
 std::optional<std::string_view> SoleValue(std::string_view bytes) {

@@ -86,12 +86,12 @@ void SlotClock::DropClosed() {
 }
 
 void SlotClock::Encode(Encoder* out) const {
-  counters_.Encode(out);
-  out->PutVarint(floors_.size());
-  for (const Floor& floor : floors_) {
-    out->PutU64(floor.node.value);
-    out->PutVarint(floor.incarnation);
-  }
+  const size_t floors_bytes_max = kVarintBytesMax + kDotBytesMax * floors_.size();
+  out->PutAtMost(counters_.EncodedBytesMax() + floors_bytes_max, [this](RawEncoder* raw) {
+    counters_.Encode(raw);
+    raw->PutVarint(floors_.size());
+    for (const Floor& floor : floors_) causality::Encode(Actor{floor.node, floor.incarnation}, raw);
+  });
 }
 
 SlotClock SlotClock::Decode(Decoder* in) {

@@ -49,12 +49,7 @@ Causality VersionVector::Compare(const VersionVector& other) const {
 }
 
 void VersionVector::Encode(Encoder* out) const {
-  out->PutVarint(entries_.size());
-  for (const Entry& entry : entries_) {
-    PieceEncoder<kDotBytesMax> piece;
-    causality::Encode(Dot{entry.actor, entry.counter}, &piece);
-    out->PutRaw(piece.bytes());
-  }
+  out->PutAtMost(EncodedBytesMax(), [this](RawEncoder* raw) { Encode(raw); });
 }
 
 VersionVector VersionVector::Decode(Decoder* in) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orrery/base/check.h"
+#include "orrery/base/short_bytes.h"
 #include "orrery/resp/numbers.h"
 
 namespace orrery::resp {
@@ -123,13 +124,12 @@ void ReplyWriter::Aggregate(char type, size_t n) {
 void ReplyWriter::Blob(char type, std::string_view bytes) {
   if (!MakeRoomFor(bytes.size())) return;
   if (bytes.size() <= kShortBlobBytes) {
-    const size_t start = out_->size();
     static_assert(kShortBlobBytes < 1000, "the header has at most three digits");
     const size_t header_bytes = bytes.size() < 10 ? 4 : bytes.size() < 100 ? 5 : 6;
-    char* at = out_->append(header_bytes + bytes.size() + 2, '\n').data() + start;
-    at += FormatHeader(type, static_cast<int64_t>(bytes.size()), at);
-    at[bytes.copy(at, bytes.size())] = '\r';
-    return;
+    return AppendAtMost(header_bytes + bytes.size() + 2, out_, [type, bytes](char* at) {
+      at += FormatHeader(type, static_cast<int64_t>(bytes.size()), at);
+      return CopyBytes("\r\n", CopyBytes(bytes, at));
+    });
   }
   Header(type, static_cast<int64_t>(bytes.size()));
   out_->append(bytes).append("\r\n", 2);

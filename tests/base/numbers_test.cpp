@@ -135,12 +135,14 @@ TEST(LongDoubleTextTest, ReadsInFullPrecision) {
 }
 
 TEST(NumbersTest, LongIntegersAllowOnlyDigitsAtEachPlace) {
-  const std::string deadline = "1798441956886";
-  for (size_t at = 1; at < deadline.size(); ++at) {
-    for (int byte = 0; byte < 256; ++byte) {
-      std::string text = deadline;
-      text[at] = static_cast<char>(byte);
-      EXPECT_EQ(ParseInteger(text).value_or(-1), byte >= '0' && byte <= '9' ? std::stoll(text) : -1) << text;
+  for (std::string digits = "1798441956886203571"; !digits.empty(); digits.pop_back()) {
+    for (size_t at = 1; at < digits.size(); ++at) {
+      for (int byte = 0; byte < 256; ++byte) {
+        std::string text = digits;
+        text[at] = static_cast<char>(byte);
+        EXPECT_EQ(ParseInteger(text).value_or(-1), byte >= '0' && byte <= '9' ? std::stoll(text) : -1)
+            << text;
+      }
     }
   }
 }

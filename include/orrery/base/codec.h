@@ -6,9 +6,26 @@
 #include <string_view>
 #include <utility>
 
+#include "orrery/base/short_bytes.h"
 #include "orrery/base/varint.h"
 
 namespace orrery {
+
+/// Writes Encoder's formats into memory that is known to be large enough. Each varint needs room for
+/// kVarintBytesMax bytes.
+class RawEncoder {
+ public:
+  explicit RawEncoder(char* at) : at_(at) {}
+
+  void PutU8(uint8_t v) { *at_++ = static_cast<char>(v); }
+  void PutU64(uint64_t v) { StoreLittle(v, std::exchange(at_, at_ + sizeof(v))); }
+  void PutVarint(uint64_t v) { at_ += varint::Write(v, at_); }
+  void PutBytes(std::string_view bytes) { at_ = varint::WriteSized(bytes, at_); }
+  char* end() const { return at_; }
+
+ private:
+  char* at_;
+};
 
 /// Appends values to a byte string that the caller owns: little-endian integers of fixed width, LEB128
 /// varints, and length-prefixed bytes. Orrery writes all its formats with it: rows, messages, node state.
@@ -30,14 +47,17 @@ class Encoder {
   /// Varint length, then the bytes.
   void PutBytes(std::string_view bytes) {
     PutVarint(bytes.size());
-    out_->append(bytes);
+    PutRaw(bytes);
   }
-  void PutRaw(std::string_view bytes) { out_->append(bytes); }
-  /// Like PutRaw, for a byte string that may be large. `trailing` is the number of bytes that the caller will
-  /// append next. Reserving room for them now avoids copying the large string again.
-  void PutLarge(std::string_view bytes, size_t trailing) {
-    if (bytes.size() >= kLargeBytes) out_->reserve(out_->size() + bytes.size() + trailing);
-    out_->append(bytes);
+  void PutRaw(std::string_view bytes) { AppendBytes(bytes, out_); }
+  /// Lets write(RawEncoder*) put several values, which is much faster than appending each of them.
+  template <typename Write>
+  void PutAtMost(size_t bytes_max, const Write& write) {
+    AppendAtMost(bytes_max, out_, [&write](char* at) {
+      RawEncoder raw(at);
+      write(&raw);
+      return raw.end();
+    });
   }
 
   static constexpr size_t kVarintBytesMax = orrery::kVarintBytesMax;
@@ -48,13 +68,12 @@ class Encoder {
   void PutFixed(T v) {
     char bytes[sizeof(v)];
     StoreLittle(v, bytes);
-    out_->append(bytes, sizeof(v));
+    PutRaw({bytes, sizeof(v)});
   }
   std::string* out_;
 };
 
-/// Encodes a few small values, in Encoder's formats, into a fixed buffer. Appending the result with a single
-/// PutRaw is much faster than appending each value to a string. The values must fit into N bytes.
+/// Encodes a few small values, in Encoder's formats, into a buffer of its own. They must fit into N bytes.
 template <size_t N>
 class PieceEncoder {
  public:

@@ -4,6 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "orrery/base/short_bytes.h"
+
 namespace orrery {
 
 /// A byte string that is written once. Every command makes several row keys, so those of the usual length are
@@ -11,9 +13,9 @@ namespace orrery {
 class InlineBytes {
  public:
   InlineBytes() {}  // NOLINT(modernize-use-equals-default): that might clear inline_
-  InlineBytes(const InlineBytes& other) { other.view().copy(Reset(other.size_), other.size_); }
+  InlineBytes(const InlineBytes& other) { CopyBytes(other, Reset(other.size_)); }
   InlineBytes& operator=(const InlineBytes& other) {
-    if (this != &other) other.view().copy(Reset(other.size_), other.size_);
+    if (this != &other) CopyBytes(other, Reset(other.size_));
     return *this;
   }
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "orrery/base/shared_bytes.h"
+#include "orrery/base/short_bytes.h"
 
 namespace orrery {
 
@@ -83,7 +84,8 @@ class PackedStrings {
   /// Returns the start of the next string. To read it back would wait for the copy, which is in the same
   /// cache line. REQUIRES: start is StartOf(size_), and there is room.
   size_t AppendAt(size_t start, std::string_view text) {
-    return words_[capacity_ - ++size_] = start + text.copy(chars() + start, text.size());
+    CopyBytes(text, chars() + start);
+    return words_[capacity_ - ++size_] = start + text.size();
   }
   void FillWith(std::span<const std::string_view> strings);
   void GrowAndAppend(std::string_view text);

@@ -67,8 +67,10 @@ class [[nodiscard]] Result {
   Result(Status status) : state_(std::move(status)) {  // NOLINT(google-explicit-constructor)
     ORRERY_CHECK(!std::get<Status>(state_).ok());
   }
-  /// A default-constructed value, for a large T that the caller fills in.
-  explicit Result(std::in_place_t /*tag*/) : state_(std::in_place_type<T>) {}
+  /// Constructs the value in its place. A copy of a new value would have to wait until it is in the cache.
+  template <typename... Arguments>
+  explicit Result(std::in_place_t /*tag*/, Arguments&&... arguments)
+      : state_(std::in_place_type<T>, std::forward<Arguments>(arguments)...) {}
 
   bool ok() const { return std::holds_alternative<T>(state_); }
   Status status() const { return ok() ? Status::Ok() : std::get<Status>(state_); }

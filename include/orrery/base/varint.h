@@ -6,6 +6,8 @@
 #include <cstring>
 #include <string_view>
 
+#include "orrery/base/short_bytes.h"
+
 namespace orrery {
 
 inline constexpr size_t kVarintBytesMax = 10;
@@ -73,7 +75,7 @@ inline size_t Write(uint64_t v, char* to) {
 /// REQUIRES: room for kVarintBytesMax bytes more than these.
 inline char* WriteSized(std::string_view bytes, char* to) {
   to += Write(bytes.size(), to);
-  return to + bytes.copy(to, bytes.size());
+  return CopyBytes(bytes, to);
 }
 
 /// Reads a value into *v and returns its length, or 0 if the bytes do not begin with a value in its

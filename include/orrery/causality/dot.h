@@ -28,7 +28,7 @@ struct Dot {
 
 inline constexpr size_t kDotBytesMax = sizeof(NodeId::value) + 2 * Encoder::kVarintBytesMax;
 
-// Out is an Encoder or a PieceEncoder.
+// Out is any of the encoders.
 template <typename Out>
 void Encode(const Actor& actor, Out* out) {
   out->PutU64(actor.node.value);

@@ -88,7 +88,8 @@ struct Row {
   Cell* Find(const CellId& id);
   const Cell* Find(const CellId& id) const;
   /// Inserts the cell, or replaces the one with the same id.
-  void Upsert(Cell cell);
+  void Upsert(Cell&& cell);
+  void Upsert(const Cell& cell) { Upsert(Cell(cell)); }
   /// Returns whether there was such a cell.
   bool Erase(const CellId& id);
 

@@ -55,6 +55,12 @@ class VersionVector {
   bool operator==(const VersionVector&) const = default;
 
   void Encode(Encoder* out) const;
+  /// REQUIRES: room for EncodedBytesMax().
+  void Encode(RawEncoder* out) const {
+    out->PutVarint(entries_.size());
+    for (const Entry& entry : entries_) causality::Encode(Dot{entry.actor, entry.counter}, out);
+  }
+  size_t EncodedBytesMax() const { return kVarintBytesMax + kDotBytesMax * entries_.size(); }
   /// Fails the decoder if entries are unsorted, repeated or zero.
   static VersionVector Decode(Decoder* in);
 

@@ -124,12 +124,12 @@ void SlotReplica::AppendState(std::string* bytes) const {
   out.PutU8(kFormat);
   clock_.Encode(&out);
   voided_.Encode(&out);
-  PieceEncoder<4 * Encoder::kVarintBytesMax> tail;
-  tail.PutU64(digest_);
-  tail.PutVarint(row_count_);
-  tail.PutVarint(collection_rows_);
-  tail.PutU64(newest_);
-  out.PutRaw(tail.bytes());
+  out.PutAtMost(4 * kVarintBytesMax, [this](RawEncoder* totals) {
+    totals->PutU64(digest_);
+    totals->PutVarint(row_count_);
+    totals->PutVarint(collection_rows_);
+    totals->PutU64(newest_);
+  });
   if (bytes_ != nullptr || is_unfinished() || has_chunked_values()) [[unlikely]]
     AppendFlags(&out);
 }
