@@ -323,7 +323,7 @@ TEST(Blocking, UnclaimedReservationExpires) {
   for (const std::string_view word : {"orrery.ready", "zset", "z"}) ghost.args.Append(word);
   ghost.traits = {.reads = true, .writes = false, .blind = false, .idempotent = true, .blocks = true};
   ghost.timeout_ms = 60'000;
-  cluster.Submit(ghost, [](const replication::Response&) {});
+  cluster.Submit(replication::Request(ghost), [](const replication::Response&) {});
   cluster.Settle();
   cluster.Run({"ZADD", "z", "1", "a"});
   EXPECT_FALSE(lost);

@@ -129,7 +129,7 @@ TEST_F(RouterTest, RetriesInTheOriginalOrderOnceAllLaterRequestsAreBack) {
     Request request = Forwarded(0).request;
     request.sent_ms = 0;
     request.args = Arguments({"SET", "k", value});
-    router_.Submit(request, [](const Response&) {});
+    router_.Submit(Request(request), [](const Response&) {});
   };
   const auto give_back = [&](const ForwardMessage& message) {
     router_.OnForwardReply(coordinator, {message.request_id, {Outcome::kNotHere, ""}});
@@ -152,7 +152,7 @@ TEST_F(RouterTest, RetriesInTheOriginalOrderOnceAllLaterRequestsAreBack) {
 TEST_F(RouterTest, LocalRequestNeverGoesStale) {
   Request request = Forwarded(0).request;
   request.sent_ms = 0;
-  router_.Submit(request, [](Response) {});
+  router_.Submit(Request(request), [](Response) {});
   const auto sent = SentTo<ForwardMessage>(net_.view->ring->Coordinator(ForeignSlot()));
   ASSERT_EQ(sent.size(), 1u);
   EXPECT_EQ(sent[0].age_ms, 0u);
@@ -177,7 +177,7 @@ TEST_F(RouterTest, BusyCoordinatorExtendsTheDeadline) {
   Request request = Forwarded(0).request;
   request.sent_ms = 0;
   std::vector<Response> responses;
-  router_.Submit(request, [&](Response response) { responses.push_back(response); });
+  router_.Submit(Request(request), [&](Response response) { responses.push_back(response); });
   const uint64_t begun_us = net_.clock.MonotonicUs();
   size_t sent = 0;
   while (responses.empty() && net_.clock.MonotonicUs() < begun_us + 100'000'000) {
@@ -204,7 +204,7 @@ TEST_F(RouterTest, WaitsForAReplyThatIsArriving) {
   request.sent_ms = 0;
   std::vector<Response> responses;
   const auto submit = [&] {
-    router_.Submit(request, [&](Response response) { responses.push_back(response); });
+    router_.Submit(Request(request), [&](Response response) { responses.push_back(response); });
   };
   const auto pass = [&](uint64_t us, bool parts) {
     for (uint64_t passed = 0; passed < us; passed += 100'000) {

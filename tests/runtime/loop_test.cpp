@@ -160,6 +160,23 @@ TEST(UvLoopTest, CancelledTimersNeverFireEvenIfTheyAreDue) {
   EXPECT_FALSE(wrong);
 }
 
+TEST(UvLoopTest, RecentTimeLastsForOneTaskOrCallback) {
+  UvLoop loop;
+  int steps = 0;
+  const auto step = [&] {
+    const uint64_t begun_us = loop.MonotonicUs(), recent_us = loop.RecentUs();
+    EXPECT_GE(recent_us, begun_us);
+    while (loop.MonotonicUs() == recent_us) continue;
+    EXPECT_EQ(loop.RecentUs(), recent_us);
+    ++steps;
+  };
+  loop.Post(step);
+  loop.Post(step);
+  loop.OnTurnEnd(step);
+  loop.RunTurn();
+  EXPECT_GE(steps, 3);
+}
+
 TEST(UvLoopTest, EndsATurnOnceForAllOfItsTasks) {
   UvLoop loop;
   int tasks = 0;

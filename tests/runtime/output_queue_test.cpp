@@ -88,7 +88,7 @@ TEST(OutputQueueTest, KeepsBytesInOrderUnderRandomUse) {
       const std::string bytes(size, static_cast<char>('a' + step % 26));
       expected += bytes;
       if (random.Below(2) == 0) {
-        queue.Append(bytes);
+        queue.Append(std::string(bytes));
       } else {
         queue.Tail() += bytes;
       }

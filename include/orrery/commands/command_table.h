@@ -33,8 +33,9 @@ class CommandTable {
 
   /// Returns nullptr for an unknown name. For a name such as "client|kill", use FindFull.
   const CommandSpec* Find(std::string_view name) const;
-  /// The command's index in commands(); nullopt for an unknown name.
-  std::optional<size_t> IndexOf(std::string_view name) const;
+  /// The command's index in commands(); kUnknown for an unknown name.
+  static constexpr size_t kUnknown = SIZE_MAX;
+  size_t IndexOf(std::string_view name) const;
   /// Returns nullptr for an unknown name.
   static const CommandSpec* FindSubcommand(const CommandSpec& parent, std::string_view name);
   /// Looks up a full name such as "get" or "client|kill". Sets *parent for a subcommand.

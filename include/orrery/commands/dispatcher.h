@@ -76,9 +76,15 @@ class Dispatcher {
   /// args must stay valid only until Dispatch returns. Requests for the same slot are submitted in call
   /// order, except for commands where RunsAlone() is true.
   /// shared: if given, it has the args. Most commands then do not copy them.
+  /// slot_of_one_key: the result of SlotOfOneKey, if the caller has it.
   /// REQUIRES: args resolve to spec, and its routing is not kServer (HELP subcommands are allowed).
   void Dispatch(const CommandSpec& spec, const SessionOptions& session, Args args, Done done,
-                const SharedStringsPtr& shared = nullptr);
+                const SharedStringsPtr& shared = nullptr, std::optional<SlotId> slot_of_one_key = {});
+  /// nullopt unless the routing is kOneKey.
+  static std::optional<SlotId> SlotOfOneKey(const CommandSpec& spec, Args args) {
+    if (spec.routing != RoutingPolicy::kOneKey) return std::nullopt;
+    return SlotOf(args[static_cast<size_t>(spec.keys.first)]);
+  }
   /// Resolves the command first. A lookup error becomes the reply.
   void Dispatch(const SessionOptions& session, Args args, Done done);
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <concepts>
 #include <cstdint>
 #include <memory>
 #include <type_traits>
@@ -24,7 +25,9 @@ class ResponseCarrier {
 /// loops and coordinators then pass only the pointer, and note their progress in the object.
 class PendingRequest {
  public:
-  explicit PendingRequest(Request&& submitted) : request(std::move(submitted)) {}
+  /// make: returns the request, which then is not even moved.
+  template <std::invocable Make>
+  explicit PendingRequest(const Make& make) : request(make()) {}
   PendingRequest(const PendingRequest&) = delete;
   PendingRequest& operator=(const PendingRequest&) = delete;
   virtual ~PendingRequest() = default;
@@ -76,19 +79,24 @@ class PendingRequest {
   PendingRequest* next_ = nullptr;
 };
 
-/// done: is called with the Response.
-template <typename Done>
-PendingPtr MakePending(Request&& request, Done&& done) {
+/// make: returns the Request. done: is called with the Response.
+template <std::invocable Make, typename Done>
+PendingPtr MakePending(const Make& make, Done&& done) {
   class WithCallback final : public PendingRequest {
    public:
-    WithCallback(Request&& submitted, Done&& callback)
-        : PendingRequest(std::move(submitted)), done_(std::forward<Done>(callback)) {}
+    WithCallback(const Make& make_request, Done&& callback)
+        : PendingRequest(make_request), done_(std::forward<Done>(callback)) {}
 
    private:
     void CallBack() override { done_(std::move(response)); }
     std::decay_t<Done> done_;
   };
-  return std::make_unique<WithCallback>(std::move(request), std::forward<Done>(done));
+  return std::make_unique<WithCallback>(make, std::forward<Done>(done));
+}
+
+template <typename Done>
+PendingPtr MakePending(Request&& request, Done&& done) {
+  return MakePending([&request] { return std::move(request); }, std::forward<Done>(done));
 }
 
 inline void Deliver(PendingPtr pending, Response&& response) {
@@ -103,7 +111,7 @@ class RequestRouter {
   /// Calls done exactly once, on this loop, after Submit has returned. Requests from one caller for one slot
   /// run in order.
   template <typename Done>
-  void Submit(Request request, Done&& done) {
+  void Submit(Request&& request, Done&& done) {
     Route(MakePending(std::move(request), std::forward<Done>(done)));
   }
   virtual void Route(PendingPtr pending) = 0;

@@ -25,6 +25,9 @@ class EventLoop : public Clock, public Timers {
  public:
   /// Microseconds since the Unix epoch. Only for what clients see, such as the command TIME.
   virtual uint64_t UnixTimeUs() const = 0;
+  /// Like MonotonicUs, but it may repeat its answer until the loop calls its next handler, task, timer or
+  /// callback. For a step that ends hundreds of commands.
+  virtual uint64_t RecentUs() { return MonotonicUs(); }
 
   /// Runs the task on the loop, later. May be called on any thread. Tasks from the same thread run in order.
   /// Tasks that still wait when the loop is destroyed do not run.

@@ -93,7 +93,7 @@ bool Dispatcher::ReadsSeveralSlots(const CommandSpec& spec, Args args) {
 
 std::optional<SlotId> Dispatcher::SoleSlot(const CommandSpec& spec, Args args) {
   if (spec.handler == nullptr || spec.takes_encoding_limits) return std::nullopt;
-  if (spec.routing == RoutingPolicy::kOneKey) return SlotOf(args[static_cast<size_t>(spec.keys.first)]);
+  if (const auto slot = SlotOfOneKey(spec, args)) return slot;
   return LacksLastValue(spec, args.size()) ? std::nullopt : SlotOfAllKeys(spec, args);
 }
 
@@ -104,7 +104,7 @@ void Dispatcher::Dispatch(const SessionOptions& session, Args args, Done done) {
 }
 
 void Dispatcher::Dispatch(const CommandSpec& spec, const SessionOptions& session, Args args, Done done,
-                          const SharedStringsPtr& shared) {
+                          const SharedStringsPtr& shared, std::optional<SlotId> slot_of_one_key) {
   if (spec.level_of_call != nullptr && NeedsHigherLevel(spec, args, environment_.cluster.FeatureLevel()))
     return AnswerError(kTooNewError, std::move(done));
   if (spec.names_database && session.databases == 0) {
@@ -118,7 +118,7 @@ void Dispatcher::Dispatch(const CommandSpec& spec, const SessionOptions& session
     case RoutingPolicy::kCluster:
       return RunKeyspaceCommand(&environment_, spec, session, args, std::move(done));
     case RoutingPolicy::kOneKey:
-      return SubmitOne(spec, session, SlotOf(args[static_cast<size_t>(spec.keys.first)]), args,
+      return SubmitOne(spec, session, slot_of_one_key ? *slot_of_one_key : *SlotOfOneKey(spec, args), args,
                        std::move(done), shared);
     case RoutingPolicy::kStreams:
       if (!StreamReadOperation::IsNeeded(spec, args))
@@ -164,7 +164,7 @@ void Dispatcher::SubmitOne(const CommandSpec& spec, const SessionOptions& sessio
   constexpr size_t kLongBytes = size_t{1} << 20;  // slow to copy
   const size_t copied_bytes = shared == nullptr ? TotalBytes(args) : 0;
   replication::PendingPtr pending = replication::MakePending(
-      {session, slot},
+      [&] { return replication::Request(session, slot); },
       [done = std::move(done)](replication::Response&& response) { done(TakeReply(std::move(response))); });
   const auto fill = [&] { SetCommand(spec, args, &pending->request, shared); };
   copied_bytes < kLongBytes ? fill() : environment_.cluster.RunStep(copied_bytes, fill);

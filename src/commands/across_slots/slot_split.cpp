@@ -54,8 +54,7 @@ replication::Arguments PartArguments(const KeyRange& range, Args args, const Slo
   for (uint32_t key : part.keys) {
     const size_t begin = static_cast<size_t>(range.first) + size_t{key} * step;
     const size_t end = std::min(begin + step, args.size());
-    words.insert(words.end(), args.begin() + static_cast<std::ptrdiff_t>(begin),
-                 args.begin() + static_cast<std::ptrdiff_t>(end));
+    for (size_t i = begin; i < end; ++i) words.push_back(args[i]);
   }
   return replication::Arguments(words, shared != nullptr && HasLongWord(words) ? shared : kNotShared);
 }

@@ -62,11 +62,11 @@ void SplitOperation::SubmitParts(bool all) {
     request.args = PartArguments(call().spec->keys, call().args, part, call().shared);
     request.traits = TraitsOf(*call().spec, request.args);
     SubmitPart(part, std::move(request),
-               [this, sent = *next](std::string reply) { OnReply(sent, std::move(reply)); });
+               [this, sent = *next](std::string&& reply) { OnReply(sent, std::move(reply)); });
   }
 }
 
-void SplitOperation::OnReply(PartWindow::Part part, std::string reply) {
+void SplitOperation::OnReply(PartWindow::Part part, std::string&& reply) {
   const bool is_answered = window_.OnReply(part, reply);
   if (gathering_.gives_way()) return GiveWay();
   if (!is_answered) return SubmitParts(/*all=*/false);

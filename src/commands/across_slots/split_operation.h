@@ -30,7 +30,7 @@ class SplitOperation final : public PartsOperation {
   bool guesses_values() { return window_.has_shares() && !environment().is_in_transaction; }
   void NoteValueBytes(size_t mean);
   void SubmitParts(bool all);
-  void OnReply(PartWindow::Part part, std::string reply);
+  void OnReply(PartWindow::Part part, std::string&& reply);
   void GiveWay();
   bool FindElements(size_t part);
   /// Combines the replies once all have arrived.

@@ -41,6 +41,15 @@ uint64_t LowerHeadOf(std::string_view name) {
   return size == 0 ? 0 : LowerWord(LoadWord<uint8_t>(name, 0));
 }
 
+// Ignores case. REQUIRES: both names have the same length, of more than eight bytes.
+bool EqualAfterHead(std::string_view a, std::string_view b) {
+  for (size_t next = kHeadBytes; next < a.size(); next += kHeadBytes) {
+    const size_t at = std::min(next, a.size() - kHeadBytes);
+    if (LowerWord(LoadWord<uint64_t>(a, at)) != LowerWord(LoadWord<uint64_t>(b, at))) return false;
+  }
+  return true;
+}
+
 size_t HashOfHead(uint64_t head) {
   return (head * 0x9e3779b97f4a7c15) >> 48;  // Fibonacci hashing
 }
@@ -109,20 +118,19 @@ void CommandTable::Insert(const CommandSpec& spec) {
   commands_.push_back(&spec);
 }
 
-std::optional<size_t> CommandTable::IndexOf(std::string_view name) const {
+size_t CommandTable::IndexOf(std::string_view name) const {
   const uint64_t head = LowerHeadOf(name);
   for (size_t at = HashOfHead(head) % kBuckets; buckets_[at].length != 0; at = (at + 1) % kBuckets) {
     const Bucket& bucket = buckets_[at];
     if (bucket.head != head || bucket.length != name.size()) continue;
-    if (name.size() <= kHeadBytes || EqualsIgnoringCase(commands_[bucket.index]->name, name))
-      return bucket.index;
+    if (name.size() <= kHeadBytes || EqualAfterHead(commands_[bucket.index]->name, name)) return bucket.index;
   }
-  return std::nullopt;
+  return kUnknown;
 }
 
 const CommandSpec* CommandTable::Find(std::string_view name) const {
-  const auto index = IndexOf(name);
-  return index ? commands_[*index] : nullptr;
+  const size_t index = IndexOf(name);
+  return index != kUnknown ? commands_[index] : nullptr;
 }
 
 const CommandSpec* CommandTable::FindSubcommand(const CommandSpec& parent, std::string_view name) {

@@ -81,7 +81,7 @@ void UvLoop::Impl::DropWaiting() {
 }
 
 void UvLoop::Impl::FlushLater(Flushable& target) {
-  NoteActivity();
+  active = true;
   if (target.flush_index_ != Flushable::kNotListed) return;
   target.flush_index_ = to_flush.size();
   target.turns_waited_ = 0;
@@ -133,8 +133,8 @@ void UvLoop::Impl::ScheduleOwnTasks() {
 void UvLoop::Impl::RunTasks() {
   if (stop.load(std::memory_order_acquire)) uv_stop(&uv);
   TaskQueue::Task* task = tasks.TakeAll();
-  if (task != nullptr) NoteActivity();
   while (task != nullptr) {
+    NoteActivity();
     task->run();
     delete std::exchange(task, task->next);
   }
@@ -175,6 +175,7 @@ void UvLoop::Impl::RunTurnEndCallbacks() {
   // keeps a reference to the current entry.
   for (size_t i = 0; i < turn_ends.size(); ++i) {
     const std::shared_ptr<TurnEnd> entry = turn_ends[i];
+    recent_us = 0;
     if (!entry->removed) entry->callback();
   }
   std::erase_if(turn_ends, [](const auto& entry) { return entry->removed; });
@@ -239,6 +240,11 @@ uint64_t UvLoop::UnixTimeUs() const {
 
 uint64_t UvLoop::MonotonicUs() const {
   return uv_hrtime() / 1000;
+}
+
+uint64_t UvLoop::RecentUs() {
+  if (impl_->recent_us == 0) impl_->recent_us = MonotonicUs();
+  return impl_->recent_us;
 }
 
 TimerId UvLoop::After(uint64_t delay_us, std::function<void()> callback) {

@@ -39,7 +39,10 @@ struct UvLoop::Impl {
   ~Impl();
 
   /// Records that something has happened, so that the callbacks of OnTurnEnd() run at the end of this turn.
-  void NoteActivity() { active = true; }
+  void NoteActivity() {
+    active = true;
+    recent_us = 0;
+  }
   /// Calls target.Flush() once, at the end of this turn. It may be a later turn, if TurnsToWait() allows.
   void FlushLater(Flushable& target);
   void ForgetFlush(Flushable& target);
@@ -77,7 +80,8 @@ struct UvLoop::Impl {
   VisitorDoor door;
   std::atomic<bool> stop{false};
   TimerHeap timers;
-  uint64_t armed_ms = 0;  ///< the deadline for which `timer` is set, or 0
+  uint64_t recent_us = 0;  ///< for RecentUs; 0 if it must read the clock
+  uint64_t armed_ms = 0;   ///< the deadline for which `timer` is set, or 0
 
   struct TurnEnd {
     TurnEnd(TurnEndId i, std::function<void()> c) : id(i), callback(std::move(c)) {}

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orrery/base/check.h"
+#include "orrery/base/short_bytes.h"
 
 namespace orrery::runtime {
 namespace {
@@ -17,7 +18,7 @@ constexpr size_t kShrunkBytesMax = size_t{16} << 20;
 
 }  // namespace
 
-void OutputQueue::Append(std::string bytes) {
+void OutputQueue::Append(std::string&& bytes) {
   if (bytes.size() <= kCopyMaxBytes) return AppendCopy(bytes);
   const bool wastes_memory = bytes.capacity() - bytes.size() > bytes.size() / 8;
   if (wastes_memory && this->bytes() >= kLongQueueBytes && bytes.size() <= kShrunkBytesMax)
@@ -32,7 +33,7 @@ void OutputQueue::AppendCopy(std::string_view bytes) {
   while (!bytes.empty()) {
     std::string& tail = Tail();
     const size_t fitting = std::min(bytes.size(), ChunkPool::kChunkBytes - tail.size());
-    tail.append(bytes.substr(0, fitting));
+    AppendBytes(bytes.substr(0, fitting), &tail);
     bytes.remove_prefix(fitting);
   }
 }

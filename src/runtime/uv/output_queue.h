@@ -22,7 +22,7 @@ class OutputQueue {
   OutputQueue(const OutputQueue&) = delete;
   OutputQueue& operator=(const OutputQueue&) = delete;
 
-  void Append(std::string bytes);
+  void Append(std::string&& bytes);
   void AppendCopy(std::string_view bytes);
   /// The last chunk, to which the caller may append. Valid until the next call of a non-const function.
   std::string& Tail();

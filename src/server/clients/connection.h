@@ -82,7 +82,7 @@ class ClientConnection final : public runtime::StreamHandler {
   /// Returns the handle through which CLIENT UNBLOCK or a disconnect ends the current command's wait.
   const std::shared_ptr<commands::BlockedCall>& MakeBlockedCall();
   /// Answers a deferred command. May be called at any later time, even after the connection is closed.
-  void Answer(uint64_t number, std::string reply);
+  void Answer(uint64_t number, std::string&& reply);
   /// Sends the beginning of a long answer at once. REQUIRES: its command runs alone and is deferred.
   void SendPart(std::string bytes);
   void KeepSocketUntilExit() { stream_->KeepSocketUntilExit(); }
@@ -195,7 +195,7 @@ class ClientConnection final : public runtime::StreamHandler {
   void Reject(const CommandEntry* entry, std::string_view error);
   void RejectProtocol();
   void CloseForeign();
-  void NoteWrites(const CommandEntry& entry, commands::Args args);
+  void NoteWrites(const CommandEntry& entry, commands::Args args, std::optional<SlotId> sole_slot);
   bool WantsInput() const;
   void UpdateReading();
 
@@ -219,7 +219,7 @@ class ClientConnection final : public runtime::StreamHandler {
   void ReplyNow(std::string_view reply, bool silent);
   void SendReady();
   void AwaitMoreReplies();
-  void Send(std::string reply);
+  void Send(std::string&& reply);
   /// REQUIRES: last_active_us_ is the time at which the command has ended.
   void Account(const CommandEntry& entry, std::string_view reply, uint64_t started_us,
                const ArgumentPreview* preview, commands::Args args, size_t request_bytes);

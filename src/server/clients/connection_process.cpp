@@ -221,7 +221,8 @@ uint64_t ClientConnection::Defer(const ClientCommand& command, bool silent, bool
 void ClientConnection::Hand(const ClientCommand& command) {
   const CommandEntry& entry = command.entry;
   const commands::Args args = command.args;
-  if (entry.Has(commands::kWrite)) NoteWrites(entry, args);
+  const std::optional<SlotId> slot = commands::Dispatcher::SlotOfOneKey(*entry.spec, args);
+  if (entry.Has(commands::kWrite)) NoteWrites(entry, args, slot);
   const bool has_neighbours = is_pipelined();
   const uint64_t number = AddPlace(command, TakeSilence());
   if (RunsAlone(entry, args) ||
@@ -229,6 +230,7 @@ void ClientConnection::Hand(const ClientCommand& command) {
     alone_ = number;
   Caller caller = session_.caller();
   caller.is_pipelined = alone_ != number;
+  caller.slot_of_one_key = slot;
   if ((entry.spec->flags & commands::kBlocking) != 0 && alone_ == number) {
     caller.blocked = MakeBlockedCall();
     blocked_command_.Assign(args);
@@ -271,12 +273,15 @@ void ClientConnection::StartDelayed() {
 
 void ClientConnection::RunFlush(const ClientCommand& command, const Caller& caller, uint64_t number) {
   context_.runner().Run(*command.entry.spec, command.args, caller, [this, number](std::string&& reply) {
-    context_.bus().DropAllCachesThen([this, number, reply = std::move(reply)] { Answer(number, reply); });
+    context_.bus().DropAllCachesThen(
+        [this, number, reply = std::move(reply)] { Answer(number, std::string(reply)); });
   });
 }
 
 /// WAIT asks about the slots that the connection has written to.
-void ClientConnection::NoteWrites(const CommandEntry& entry, commands::Args args) {
+void ClientConnection::NoteWrites(const CommandEntry& entry, commands::Args args,
+                                  std::optional<SlotId> sole_slot) {
+  if (sole_slot) return session_.written.Add(*sole_slot);
   constexpr size_t kKeysPerCheck = 4 * size_t{kSlotCount};
   SlotFinder slots;
   size_t keys = 0;

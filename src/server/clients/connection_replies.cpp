@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <utility>
 
 #include "server/clients/client_list.h"
@@ -49,14 +50,17 @@ void ClientConnection::ReplyNow(std::string_view reply, bool silent) {
   held_bytes_ += reply.size();
 }
 
-void ClientConnection::Answer(uint64_t number, std::string reply) {
+void ClientConnection::Answer(uint64_t number, std::string&& reply) {
   ReplyQueue::Place& place = replies_.At(number);
   ORRERY_CHECK(!place.done);
   place.done = true;
   window_.OnEnd(place.request);
   own_weight_ -= place.load.weight;
   reply_guess_.OnReply(place.command->id, reply.size());  // a client that has left may soon try again
-  last_active_us_ = context_.loop().MonotonicUs();
+  // A script or a server command may have done its work since the last reply.
+  runtime::EventLoop& loop = context_.loop();
+  last_active_us_ =
+      place.command->handler != nullptr ? loop.MonotonicUs() : std::max(loop.RecentUs(), batch_us_);
   list_.OnCommandEnded(place.load, place.started_us, last_active_us_);
   --context_.metrics().pending_replies;
   if (alone_ == number) alone_.reset();
@@ -121,7 +125,7 @@ void ClientConnection::AwaitMoreReplies() {
   stream_->LetOutputWait(replies_.empty() || blocked_ != nullptr ? 0 : kPipelineTurns);
 }
 
-void ClientConnection::Send(std::string reply) {
+void ClientConnection::Send(std::string&& reply) {
   LoopMetrics& metrics = context_.metrics();
   metrics.net_output_bytes += reply.size();
   ++metrics.writes;

@@ -70,7 +70,7 @@ void LoopCommands::Run(const commands::CommandSpec& command, std::span<const std
     waiting_calls_.Add(command, args, caller);
     return dispatcher_->Block(command, caller, args, caller.blocked, std::move(done));
   }
-  dispatcher_->Dispatch(command, caller, args, std::move(done), caller.shared_args);
+  dispatcher_->Dispatch(command, caller, args, std::move(done), caller.shared_args, caller.slot_of_one_key);
 }
 
 // The source's commands cannot be refused one by one, so they all wait.

@@ -4,6 +4,7 @@
 #include <functional>
 #include <list>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -24,7 +25,8 @@ struct Caller : commands::SessionOptions {
   uint64_t client_id = 0;
   /// Lets the connection interrupt a blocking command. Null for other commands.
   std::shared_ptr<commands::BlockedCall> blocked = {};
-  SharedStringsPtr shared_args = {};  ///< see Dispatcher::Dispatch
+  SharedStringsPtr shared_args = {};           ///< see Dispatcher::Dispatch
+  std::optional<SlotId> slot_of_one_key = {};  ///< likewise
 };
 
 /// Runs the commands that touch keys, which the server does not answer itself. One per loop, used on its

@@ -70,8 +70,9 @@ void CommandIndex::Add(const commands::CommandSpec& spec, const commands::Comman
 }
 
 const CommandEntry* CommandIndex::Find(commands::Args args, std::string* error) const {
-  const auto index = table_.IndexOf(args[0]);
-  const CommandEntry* entry = index ? &entries_[top_level_[*index]] : nullptr;
+  const size_t index = table_.IndexOf(args[0]);
+  const CommandEntry* entry =
+      index != commands::CommandTable::kUnknown ? &entries_[top_level_[index]] : nullptr;
   if (entry != nullptr && !entry->spec->subcommands.empty()) {
     const commands::CommandSpec* parent = nullptr;
     const commands::CommandSpec* spec = table_.Lookup(args, &parent);

@@ -28,6 +28,7 @@ class UvLoop final : public EventLoop {
   uint64_t WallMs() const override;
   uint64_t UnixTimeUs() const override;
   uint64_t MonotonicUs() const override;
+  uint64_t RecentUs() override;
 
   /// Timers fire in the order of their deadlines, never early, with a resolution of one millisecond.
   TimerId After(uint64_t delay_us, std::function<void()> callback) override;
