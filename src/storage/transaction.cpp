@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orrery/base/marks.h"
+#include "orrery/base/short_bytes.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/storage/slot_row_key.h"
 #include "storage/rows/attached_rows.h"
@@ -16,6 +17,8 @@ using causality::Row;
 
 Transaction::Transaction(const RowStore& store, const Context& context)
     : stored_(store), store_(&store), context_(context) {}
+Transaction::Transaction(const RowStore& store, absl::FunctionRef<Context()> make_context)
+    : stored_(store), store_(&store), context_(make_context()) {}
 Transaction::Transaction(Transaction&&) noexcept = default;
 Transaction::~Transaction() {
   context_.breaks = nullptr;
@@ -37,8 +40,7 @@ TouchedRow& Transaction::BeginPeeked(std::string_view row_key) {
     peeked_ = maker.extract(maker.try_emplace(std::string(row_key)).first);
     return peeked_.mapped();
   }
-  peeked_.key().clear();
-  peeked_.key().append(row_key);
+  AssignBytes(row_key, &peeked_.key());
   TouchedRow& touched = peeked_.mapped();
   touched.differs = touched.attached = touched.stood = touched.is_lent = false;
   touched.removed.clear();
@@ -67,7 +69,8 @@ Result<std::optional<std::string_view>> Transaction::ViewRow(std::string_view ro
 }
 
 void Transaction::ReadPeeked(std::string_view row_key) {
-  if (!peeked_.empty() && peeked_.key() == row_key) return CountReadAgain(peeked_.mapped().before.row);
+  if (!peeked_.empty() && EqualBytes(peeked_.key(), row_key))
+    return CountReadAgain(peeked_.mapped().before.row);
   StoredRow& stored = BeginPeeked(row_key).before;
   const auto bytes = ViewRow(row_key);
   if (!bytes.ok()) status_ = bytes.status();
@@ -298,7 +301,7 @@ std::string_view Transaction::PeekChunk(std::string_view row_key) {
 }
 
 TouchedRow* Transaction::Find(std::string_view row_key, IfAbsent if_absent) {
-  if (last_loaded_ != nullptr && last_loaded_->first == row_key) return &last_loaded_->second;
+  if (last_loaded_ != nullptr && EqualBytes(last_loaded_->first, row_key)) return &last_loaded_->second;
   MayTakeBreak();
   const auto it = LowerBound(row_key);
   if (it != touched_.end() && it->first == row_key)
@@ -337,7 +340,8 @@ Row Transaction::GetBefore(std::string_view row_key) {
   return std::move(stored.row);
 }
 
-void Transaction::VisitOwn(std::string_view prefix, const OwnVisitor& visit) const {
+void Transaction::VisitOwn(std::string_view prefix, OwnVisitor visit) const {
+  if (is_untouched()) return;
   if (const auto rows = AttachedUnder(prefix); !rows.empty()) {
     Row row;
     for (const auto& [row_key, bytes] : rows) {

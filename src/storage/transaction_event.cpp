@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "orrery/base/short_bytes.h"
 #include "orrery/storage/transaction.h"
 #include "storage/rows/attached_rows.h"
 #include "storage/rows/shelf.h"
@@ -60,8 +61,7 @@ bool Transaction::TakeChange(std::string_view row_key, TouchedRow* touched, caus
   CountBytes(row_key.size() + touched->now.PayloadBytes());
   touched->now.CopyCellsOf(context_.dot, &change->added);
   if (change->added.empty() && touched->removed.empty()) return false;
-  change->row_key.clear();
-  change->row_key.append(row_key);
+  AssignBytes(row_key, &change->row_key);
   change->removed.swap(touched->removed);
   update->after.cells.swap(touched->now.cells);
   update->before.row.cells.swap(touched->before.row.cells);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <memory>
 #include <random>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,27 @@ TEST(EntryTableTest, FindsExactlyTheEntriesThatItHas) {
       ASSERT_EQ(table.Find(entry.table(), entry.key(), HashOf(entry)), i < erased ? nullptr : &entry);
     }
   }
+}
+
+TEST(HashEntryTest, StringAndSummaryHaveTheHashOfTheirKey) {
+  for (const std::string& key : {std::string(), std::string("key"), std::string(kEndOfStringRowKey)}) {
+    const uint64_t hash = HashOfKey(7, 3, KeyOrder(key));
+    EXPECT_EQ(HashEntry(Table::kRows, StoredTagPrefix(7, 3, key, RowTag::kString)), hash);
+    EXPECT_EQ(HashEntry(Table::kIndex, WithSlot(7, KeyPrefix(3, key))), hash);
+  }
+}
+
+// Otherwise each search would pass all of them.
+TEST(HashEntryTest, RowsWithTheSameOrderHaveDifferentHashes) {
+  constexpr SlotId kEach = 1000;
+  std::set<uint32_t> hashes;
+  for (SlotId i = 0; i < kEach; ++i) {
+    const std::string member = std::to_string(i).append(kEndOfStringRowKey);
+    for (const std::string& key :
+         {EncodeRowKey(7, {0, "key", RowTag::kSet, member}), WithSlot(i, kCommitRecordsRow)})
+      hashes.insert(static_cast<uint32_t>(HashEntry(Table::kRows, key)));
+  }
+  EXPECT_EQ(hashes.size(), 2 * size_t{kEach});
 }
 
 }  // namespace

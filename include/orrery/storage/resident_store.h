@@ -136,6 +136,7 @@ class ResidentStore final : public RowStore {
 
   Result<std::optional<std::string_view>> View(Table table, std::string_view key) const override;
   uint64_t HintFor(Table table, std::string_view key) const override;
+  uint64_t HintForKey(SlotId slot, uint8_t db, std::string_view key) const override;
   void PrefetchKey(uint64_t hint) const override;
   void PrefetchRow(uint64_t hint) const override;
   void Put(Table table, std::string_view key, std::string_view value) override;

@@ -92,7 +92,7 @@ bool IsHiddenRow(std::string_view row_key);
 
 /// A key of Table::kExpiry: slot, expiration time in milliseconds (8, big-endian), row key. With an empty row
 /// key, it sorts before all rows that expire at that time.
-std::string ExpiryKey(SlotId slot, uint64_t deadline_ms, std::string_view row_key);
+InlineBytes ExpiryKey(SlotId slot, uint64_t deadline_ms, std::string_view row_key);
 /// The parts of such a key. row_key points into the parsed bytes.
 struct ParsedExpiryKey {
   uint64_t deadline_ms = 0;

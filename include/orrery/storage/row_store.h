@@ -118,6 +118,8 @@ class RowStore {
   /// Prefetching, for callers that are about to use several keys. First get all hints. Then pass them to
   /// PrefetchKey, which loads the index entries into the CPU cache, and then to PrefetchRow.
   virtual uint64_t HintFor(Table /*table*/, std::string_view /*key*/) const { return 0; }
+  /// The hint for both the string and the summary of a client's key.
+  virtual uint64_t HintForKey(SlotId /*slot*/, uint8_t /*db*/, std::string_view /*key*/) const { return 0; }
   virtual void PrefetchKey(uint64_t /*hint*/) const {}
   virtual void PrefetchRow(uint64_t /*hint*/) const {}
   virtual void Put(Table table, std::string_view key, std::string_view value) = 0;

@@ -128,6 +128,8 @@ class Transaction {
   };
 
   Transaction(const RowStore& store, const Context& context);
+  /// Spares the copy of a new context, which would have to wait until that is in the cache.
+  Transaction(const RowStore& store, absl::FunctionRef<Context()> make_context);
   Transaction(Transaction&&) noexcept;
   ~Transaction();
 
@@ -245,8 +247,8 @@ class Transaction {
   /// order. All functions but Peek and the scans touch a row. stood: the row showed a value before this
   /// command, and no scope of this command removes it. `now` is valid only during the call, and row_key
   /// until the next read or change of a row.
-  using OwnVisitor = std::function<void(std::string_view row_key, bool stood, const causality::Row& now)>;
-  void VisitOwn(std::string_view prefix, const OwnVisitor& visit) const;
+  using OwnVisitor = absl::FunctionRef<void(std::string_view row_key, bool stood, const causality::Row& now)>;
+  void VisitOwn(std::string_view prefix, OwnVisitor visit) const;
   /// Whether a scope of this command removes everything that the store has under the prefix.
   bool IsRemoved(std::string_view prefix) const {
     return !scopes_.empty() && scopes_.ContainsAllUnder(prefix);
@@ -303,8 +305,8 @@ class Transaction {
   /// Removes all rows whose key begins with prefix, with a single scope. Also drops what this command
   /// has added there.
   void RemoveScope(std::string_view prefix);
-  /// The same for the rows before `end`, which begins with prefix. `shown`: how many of them ScanShown finds.
-  /// REQUIRES: the rows are elements of one key, whose type has no CountedIndex.
+  /// Like RemoveScope, for the rows before `end`, which begins with prefix. `shown`: how many of them
+  /// ScanShown finds. REQUIRES: the rows are elements of one key, whose type has no CountedIndex.
   void RemoveUpTo(std::string_view prefix, std::string end, uint64_t shown);
   /// The same for all rows but these, whose keys are given without the prefix. References to rows become
   /// invalid. REQUIRES: the prefix is that of all elements of one key. There is an observer, and no attached

@@ -47,7 +47,7 @@ class CollectionKey : public KeyView {
   void VisitShown(std::string_view from_bytes, const ShownVisitor& visit,
                   storage::Transaction::Sieve* sieve = nullptr) const {
     if (!Shows()) return;
-    const size_t element_at = elements_prefix_.size() + (HasElementOrder(tag()) ? kElementOrderBytes : 0);
+    const size_t element_at = elements_prefix().size() + (HasElementOrder(tag()) ? kElementOrderBytes : 0);
     const auto visit_row = [&](std::string_view row_key,
                                const storage::Transaction::ShownRow& shown) -> bool {
       if (shown.row != nullptr && !IsVisible(*shown.row, transaction().now_ms())) return true;
@@ -85,7 +85,7 @@ class CollectionKey : public KeyView {
   /// Like Put, but does not look for the row. REQUIRES: it does not exist, or this command has touched it.
   void PutNew(std::string_view element, std::string payload);
   /// Prefix of all element rows, and of the type's CountedIndex.
-  const std::string& elements_prefix() const { return elements_prefix_; }
+  std::string_view elements_prefix() const { return elements_prefix_; }
   /// In the order of Visit.
   std::vector<std::string> AllElements() const;
   /// A *deep trim* names the elements that stay, and costs only as much as they do.
@@ -110,7 +110,7 @@ class CollectionKey : public KeyView {
   causality::Place PlaceOf(std::string_view element_key, bool exists);
 
   KeyType own_type_;
-  std::string elements_prefix_;
+  InlineBytes elements_prefix_;
 };
 
 }  // namespace orrery::types

@@ -37,11 +37,6 @@ RowTag TagOfGroup(std::string_view group) {
   return group == "stream" ? RowTag::kStream : RowTag::kString;
 }
 
-// The hint for a key's string also serves for its summary.
-uint64_t HintForKey(SlotId slot, uint8_t db, std::string_view key, const storage::RowStore& store) {
-  return store.HintFor(storage::Table::kRows, storage::StoredTagPrefix(slot, db, key, RowTag::kString));
-}
-
 // Calls visit for the first statements of a batch, unless WATCH has just read its keys.
 template <typename Visit>
 void VisitStatements(std::string_view batch, uint64_t count_max, const Visit& visit) {
@@ -62,7 +57,7 @@ storage::RowHints HintsForBatch(const replication::Request& request, const stora
   VisitStatements(request.args[1], hints.size(), [&](const DecodedStatement& statement) {
     const size_t key = statement.program.sha.empty() ? 1 : kFirstScriptKey;
     if (key < statement.args.size())
-      hints[count++] = HintForKey(request.slot, statement.db, statement.args[key], store);
+      hints[count++] = store.HintForKey(request.slot, statement.db, statement.args[key]);
   });
   return hints;
 }
@@ -172,7 +167,7 @@ storage::RowHints Executor::GuessRows(const replication::Request& request,
   const replication::Arguments& args = request.args;
   if (args.size() < 2) return {};
   if (IsInternalRequest(InternalRequest::kBatch, request)) return HintsForBatch(request, store);
-  storage::RowHints hints{HintForKey(request.slot, request.db, args[1], store)};
+  storage::RowHints hints{store.HintForKey(request.slot, request.db, args[1])};
   const CommandSpec* const spec = args.size() > 2 ? CommandTable::Get().Find(args[0]) : nullptr;
   if (spec == nullptr || spec->elements.first == 0) return hints;
   const RowTag tag = TagOfGroup(spec->group);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orrery/base/marks.h"
+#include "orrery/base/prefetch.h"
 
 namespace orrery::replication {
 namespace {
@@ -154,10 +155,8 @@ bool CommitTracker::MayReplyEarly(const CoordinatedSlot& slot, const PendingRequ
 }
 
 bool CommitTracker::HasReplies(const CoordinatedSlot& slot) const {
-  for (const PendingRequest& early : early_replies_) {
-    if (early.request.slot == slot.id) return true;
-  }
-  return !slot.commit.replies.empty();
+  const auto is_of_slot = [&slot](const PendingPtr& early) { return early->request.slot == slot.id; };
+  return !slot.commit.replies.empty() || std::ranges::any_of(early_replies_, is_of_slot);
 }
 
 const std::vector<SlotId>& CommitTracker::TakeDue() {
@@ -192,8 +191,13 @@ bool CommitTracker::HasEnoughCopies(const CoordinatedSlot& slot, const PendingRe
          slot.quorum.IsInWriteZones(*context_.view, reply.event);
 }
 
+// The commit has pushed them out of the nearest caches.
 void CommitTracker::ReleaseEarlyReplies() {
-  while (!early_replies_.empty()) Finish(early_replies_.pop_front());
+  for (PendingPtr& early : early_replies_) {
+    PrefetchBytes(early.get(), sizeof(PendingRequest));
+    Finish(std::move(early));
+  }
+  early_replies_.clear();
 }
 
 void CommitTracker::Finish(PendingPtr reply) {
@@ -218,8 +222,10 @@ void CommitTracker::FailAll(PendingQueue replies, const std::string& why) {
 
 void CommitTracker::FailReplies(CoordinatedSlot* slot, const std::string& why) {
   FailAll(slot->commit.replies.TakeAll(), why);
-  const auto is_of_slot = [slot](const PendingRequest& early) { return early.request.slot == slot->id; };
-  FailAll(early_replies_.TakeIf(is_of_slot), why);
+  for (PendingPtr& early : early_replies_) {
+    if (early->request.slot == slot->id) Fail(std::move(early), why);
+  }
+  std::erase(early_replies_, nullptr);
 }
 
 void CommitTracker::FailExpiredReplies(CoordinatedSlot* slot, uint64_t now_us) {
@@ -229,7 +235,7 @@ void CommitTracker::FailExpiredReplies(CoordinatedSlot* slot, uint64_t now_us) {
 }
 
 void CommitTracker::FailEarlyReplies(const std::string& why) {
-  FailAll(early_replies_.TakeAll(), why);
+  for (PendingPtr& early : std::exchange(early_replies_, {})) Fail(std::move(early), why);
 }
 
 void CommitTracker::OnDiskError(CoordinatedSlot* slot, const std::string& why) {

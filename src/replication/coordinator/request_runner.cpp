@@ -103,7 +103,7 @@ bool RequestRunner::SettleInstant(Request* request) const {
 
 // ---- executing ----
 
-storage::Transaction RequestRunner::Begin(const CoordinatedSlot& slot, bool expects_changes) {
+storage::Transaction::Context RequestRunner::Begin(const CoordinatedSlot& slot, bool expects_changes) {
   SlotReplica& replica = context_.slots->At(slot.id);
   context_.hybrid->ObserveStored(replica.newest());
   auto next = NextEventIn(context_, replica, slot.id, slot.run.ActorOf(context_.self), turn_.wall_ms);
@@ -116,7 +116,7 @@ storage::Transaction RequestRunner::Begin(const CoordinatedSlot& slot, bool expe
   next.is_only_copy = slot.run.is_only_copy;
   next.expects_changes = expects_changes;
   next.breaks = &long_commands_;
-  return {*context_.store, next};
+  return next;
 }
 
 // Called only if a row has increments to fold.
@@ -156,12 +156,16 @@ bool RequestRunner::Execute(CoordinatedSlot* slot, PendingPtr pending, Execution
   execution->slot = slot;
   execution->is_part = execution->brings_late_part = execution->is_malformed = false;
   execution->pending = std::move(pending);
-  storage::Transaction transaction = Begin(*slot, request.traits.writes || request.step);
-  if (request.instant.ms != 0) transaction.SetTime(request.instant.ms);
+  const auto begin = [&] {
+    storage::Transaction::Context next = Begin(*slot, request.traits.writes || request.step);
+    if (request.instant.ms != 0) next.now_ms = request.instant.ms;
+    return next;
+  };
   const size_t rows_before = long_commands_.rows_counted();
   if (!MayTakeLong(*slot, request)) {
+    storage::Transaction transaction(*context_.store, begin);
     context_.work.RunStep(execution->step_bytes, [&] { RunBody(execution, &transaction); });
-  } else if (!long_commands_.Start(result, std::move(transaction))) {
+  } else if (!long_commands_.Start(result, begin)) {
     return false;
   }
   execution->rows_read = long_commands_.rows_counted() - rows_before;
@@ -267,7 +271,7 @@ bool RequestRunner::Conclude(Execution* execution) {
 }
 
 std::string RequestRunner::DryRun(const CoordinatedSlot& slot, const Request& request) {
-  storage::Transaction transaction = Begin(slot, /*expects_changes=*/false);
+  storage::Transaction transaction(*context_.store, Begin(slot, /*expects_changes=*/false));
   std::string reply;
   context_.executor->Execute(request, &transaction, &reply);
   // The next real command on these rows starts the repair.

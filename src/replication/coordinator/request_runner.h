@@ -62,8 +62,8 @@ class RequestRunner final : private storage::FoldRule, private storage::ExpiryWi
   void PackIfLarge(Execution* execution, EventPacker* packer);
   /// Returns whether it applied an event.
   bool Complete(Execution* execution);
-  /// The transaction for the slot's next event. expects_changes: see Transaction::Context.
-  storage::Transaction Begin(const CoordinatedSlot& slot, bool expects_changes);
+  /// For the transaction that makes the slot's next event.
+  storage::Transaction::Context Begin(const CoordinatedSlot& slot, bool expects_changes);
   /// Returns the reply that the request would get now, or an empty string if its rows are damaged.
   std::string DryRun(const CoordinatedSlot& slot, const Request& request);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orrery/base/inlined_vector.h"
+#include "orrery/base/short_bytes.h"
 
 namespace orrery::replication {
 namespace {
@@ -14,7 +15,7 @@ constexpr size_t kQueuesAhead = 3;
 
 // The first argument is usually the key.
 bool HaveSameNameAndKey(const Request& a, const Request& b) {
-  return a.slot == b.slot && a.args.size() > 1 && b.args.size() > 1 && a.args[1] == b.args[1] &&
+  return a.slot == b.slot && a.args.size() > 1 && b.args.size() > 1 && EqualBytes(a.args[1], b.args[1]) &&
          a.args[0] == b.args[0];
 }
 
@@ -76,6 +77,7 @@ void SlotPrefetcher::AheadOf(const std::vector<PendingPtr>& arrived, size_t at) 
   if (const size_t next = at + kQueuesAhead; next < arrived.size()) {
     if (next % kGroupSize == 0) GroupAt(arrived, next);
     State(arrived[next]->request.slot);
+    context_.store->PrefetchRow(arrived[next]->row_hint);  // the processor drops some prefetches of a group
   }
   if (at + 1 < arrived.size()) Queues(arrived[at + 1]->request.slot);
 }

@@ -176,7 +176,7 @@ void ExpirySweeper::InvalidateExpired(SlotId slot) {
     for (const std::string& prefix : overdue->second) context_.feed->Invalidate(slot, prefix);
     schedule_.Add(slot, now_ms + kOverdueHashIntervalMs);
   }
-  const std::string from = storage::ExpiryKey(slot, std::exchange(invalidated_ms_[slot], now_ms), {});
+  const InlineBytes from = storage::ExpiryKey(slot, std::exchange(invalidated_ms_[slot], now_ms), {});
   auto cursor = context_.store->Scan(storage::Table::kExpiry, storage::SlotPrefix(slot), from);
   for (; cursor->Valid(); cursor->Next()) {
     const auto entry = storage::ParseExpiryKey(cursor->key());

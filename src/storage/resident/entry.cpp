@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <new>
 
+#include "orrery/base/short_bytes.h"
+
 namespace orrery::storage::resident {
 namespace {
 
@@ -28,7 +30,7 @@ Entry* Entry::New(Table table, std::string_view key, size_t value_bytes) {
   const size_t wanted = fixed + std::max(inline_bytes, sizeof(Outside));
   const size_t bytes = (wanted + kAllocationStep - 1) / kAllocationStep * kAllocationStep;
   auto* const memory = static_cast<char*>(::operator new(bytes));
-  key.copy(memory + sizeof(Entry), key.size());
+  CopyBytes(key, memory + sizeof(Entry));
   return new (memory) Entry(table, key.size(), bytes - fixed);
 }
 
@@ -57,7 +59,7 @@ char* Entry::MakeRoomFor(size_t bytes) {
 }
 
 void Entry::SetValue(std::string_view value) {
-  value.copy(MakeRoomFor(value.size()), value.size());
+  CopyBytes(value, MakeRoomFor(value.size()));
   value_size_ = static_cast<uint32_t>(value.size());
   state_ = State::kPresent;
 }

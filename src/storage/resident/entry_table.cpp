@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orrery/base/prefetch.h"
+#include "orrery/base/short_bytes.h"
 
 namespace orrery::storage::resident {
 
@@ -24,7 +25,8 @@ Entry* EntryTable::Find(Table table, std::string_view key, uint64_t hash) const 
   if (part.size == 0) return nullptr;
   for (size_t at = part.First(hash); part.buckets[at].entry != nullptr; at = part.After(at)) {
     Entry* const entry = part.buckets[at].entry;
-    if (part.buckets[at].hash == hash && entry->key() == key && entry->table() == table) return entry;
+    if (part.buckets[at].hash == hash && EqualBytes(entry->key(), key) && entry->table() == table)
+      return entry;
   }
   return nullptr;
 }

@@ -12,11 +12,22 @@
 
 namespace orrery::storage::resident {
 
-/// A key's summary in Table::kIndex has the same hash as its string would have. A request prefetches the
-/// string before its type is known, and so gets whichever exists.
+/// The hash of a key's string, and of its summary in Table::kIndex. A request prefetches it before its type
+/// is known, and so gets whichever exists. order: KeyOrder, which is a hash already.
+inline uint64_t HashOfKey(SlotId slot, uint8_t db, uint64_t order) {
+  constexpr uint64_t kOdd = 0x9e3779b97f4a7c15;
+  return (order + (uint64_t{slot} << 8 | db) * kOdd) * kOdd;
+}
+
 inline uint64_t HashEntry(Table table, std::string_view key) {
   const bool is_string = table == Table::kRows && key.ends_with(kEndOfStringRowKey);
-  return is_string ? HashRow(Table::kIndex, key.substr(0, key.size() - 1)) : HashRow(table, key);
+  const bool is_summary = table == Table::kIndex && key.ends_with(kEndOfStringRowKey.substr(0, 2));
+  if (!is_string && !is_summary) return HashRow(table, key);
+  // An element may end in the same way.
+  const std::string_view prefix =
+      key.substr(kSlotPrefixBytes, key.size() - kSlotPrefixBytes - (is_string ? 1 : 0));
+  if (prefix.empty() || KeyPrefixSize(prefix) != prefix.size()) return HashRow(table, key);
+  return HashOfKey(LeadingSlot(key), static_cast<uint8_t>(prefix[0]), OrderOfRow(prefix));
 }
 
 /// Finds entries by their keys. It does not own them.

@@ -6,6 +6,7 @@
 
 #include "orrery/base/check.h"
 #include "orrery/base/marks.h"
+#include "orrery/base/short_bytes.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/storage/slot_row_key.h"
 #include "storage/resident/checkpointer.h"
@@ -61,7 +62,9 @@ Result<std::optional<std::string_view>> ResidentStore::View(Table table, std::st
   ++hits_;
   entries_->set_viewed(entry);
   entry->is_used = true;
-  return entry->state() == Entry::State::kPresent ? std::optional(entry->value()) : std::nullopt;
+  using Viewed = Result<std::optional<std::string_view>>;
+  return entry->state() == Entry::State::kPresent ? Viewed(std::in_place, entry->value())
+                                                  : Viewed(std::in_place);
 }
 
 // entry: the key's, if it has one.
@@ -113,6 +116,10 @@ uint64_t ResidentStore::HintFor(Table table, std::string_view key) const {
   return HashEntry(table, key);
 }
 
+uint64_t ResidentStore::HintForKey(SlotId slot, uint8_t db, std::string_view key) const {
+  return resident::HashOfKey(slot, db, KeyOrder(key));
+}
+
 void ResidentStore::PrefetchKey(uint64_t hint) const {
   entries_->table().PrefetchBucket(hint);
 }
@@ -153,7 +160,7 @@ void ResidentStore::NoteEmptySlot(SlotId slot) {
 resident::Entry* ResidentStore::FindOrAdd(Table table, std::string_view key, size_t value_bytes) const {
   progress_->CountRow();
   Entry* const viewed = entries_->viewed();
-  if (viewed != nullptr && viewed->table() == table && viewed->key() == key) return viewed;
+  if (viewed != nullptr && viewed->table() == table && EqualBytes(viewed->key(), key)) return viewed;
   return entries_->FindOrAdd(table, key, value_bytes);
 }
 

@@ -4,6 +4,7 @@
 
 #include "orrery/base/big_endian.h"
 #include "orrery/base/hash.h"
+#include "orrery/base/short_bytes.h"
 
 namespace orrery::storage {
 namespace {
@@ -19,7 +20,7 @@ constexpr size_t kFrameBytes = 1 + kOrderBytes + 2;  // of a key prefix, besides
 constexpr std::string_view kRecordPiecesStart = "\xff\xff\xff\xff\xff\xff\xffrecord";
 
 size_t KeyPrefixBytesFor(std::string_view key) {
-  const bool has_nuls = key.contains(kNul);
+  const bool has_nuls = FindByte(key, kNul) != std::string_view::npos;
   return kFrameBytes + key.size() + (has_nuls ? static_cast<size_t>(std::ranges::count(key, kNul)) : 0);
 }
 
@@ -28,7 +29,7 @@ char* WriteKeyPrefix(uint8_t db, std::string_view key, size_t bytes, char* at) {
   *at++ = static_cast<char>(db);
   at = WriteBigEndian(KeyOrder(key), kOrderBytes, at);
   if (bytes == kFrameBytes + key.size()) {
-    at += key.copy(at, key.size());
+    at = CopyBytes(key, at);
   } else {
     for (const char byte : key) {
       *at++ = byte;
@@ -143,9 +144,7 @@ uint64_t KeyOrder(std::string_view key) {
 }
 
 uint64_t OrderOfRow(std::string_view row_key) {
-  uint64_t order = 0;
-  for (const char byte : row_key.substr(1, kOrderBytes)) order = (order << 8) | static_cast<uint8_t>(byte);
-  return order;
+  return ReadBigEndian64(row_key) >> 8 & ((uint64_t{1} << kOrderBits) - 1);
 }
 
 std::string OrderPrefix(uint8_t db, uint64_t order) {
@@ -169,7 +168,7 @@ std::optional<ParsedRowKey> ParseRowKey(std::string_view bytes) {
 
 size_t KeyPrefixSize(std::string_view bytes) {
   for (size_t at = 1 + kOrderBytes; at < bytes.size();) {
-    const size_t nul = bytes.find(kNul, at);
+    const size_t nul = FindByte(bytes, kNul, at);
     if (nul == std::string_view::npos || nul + 1 == bytes.size()) return 0;
     if (bytes[nul + 1] == kEndOfKey) return nul + 2;
     at = nul + 2;
@@ -195,12 +194,10 @@ std::string AfterKey(std::string_view key_prefix) {
   return after;
 }
 
-std::string ExpiryKey(SlotId slot, uint64_t deadline_ms, std::string_view row_key) {
-  std::string key;
-  key.reserve(kSlotPrefixBytes + kDeadlineBytes + row_key.size());
-  AppendBigEndian(slot, kSlotPrefixBytes, &key);
-  AppendBigEndian(deadline_ms, kDeadlineBytes, &key);
-  key.append(row_key);
+InlineBytes ExpiryKey(SlotId slot, uint64_t deadline_ms, std::string_view row_key) {
+  InlineBytes key;
+  char* const at = WriteSlotPrefix(slot, key.Reset(kSlotPrefixBytes + kDeadlineBytes + row_key.size()));
+  CopyBytes(row_key, WriteBigEndian(deadline_ms, kDeadlineBytes, at));
   return key;
 }
 

@@ -28,12 +28,12 @@ Result<OpenNode*> EnterRoot(OpenIndex* index, const TreeName& tree) {
 // Only a leaf can be empty. It is the only child of a node that cannot merge yet.
 Result<OpenNode*> EnterChild(OpenIndex* index, const TreeName& tree, const IndexNode& parent, size_t child) {
   const auto level = static_cast<uint8_t>(parent.level() - 1);
-  Result<OpenNode*> entered = index->Child(tree, parent, child);
-  if (!entered.ok()) return entered;
+  const Result<OpenNode*> entered = index->Child(tree, parent, child);
+  if (!entered.ok()) return entered.status();
   const IndexNode& node = (*entered)->value();
   if (node.level() != level || node.Total() != parent.count(child) || (node.size() == 0 && level != 0))
-    entered = DamagedNode();
-  return entered;
+    return DamagedNode();
+  return *entered;
 }
 
 // Makes the path lead to the key, or to its place. Returns whether it exists.

@@ -314,9 +314,10 @@ Status DerivedIndex::OnCollectionChange(const ObservedChange& change, const stor
 DerivedIndex::OrderChange DerivedIndex::ChangeOfOrder(const storage::RowKeyParts& parts, const Row& before,
                                                       const Row& after) {
   const auto order_of = InfoOf(parts.tag).order_of;
-  const OrderChange change{order_of(parts.element, before, &order_before_),
-                           order_of(parts.element, after, &order_after_)};
-  return change.erased == change.inserted ? OrderChange() : change;
+  OrderChange change{order_of(parts.element, before, &order_before_),
+                     order_of(parts.element, after, &order_after_)};
+  if (change.erased == change.inserted) change = {};
+  return change;
 }
 
 // Updates the CountedIndex, if the type has one.

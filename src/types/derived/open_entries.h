@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "orrery/base/check.h"
+#include "orrery/base/short_bytes.h"
 #include "orrery/storage/row_key.h"
 
 namespace orrery::types {
@@ -56,12 +57,13 @@ class OpenEntries {
   /// same entry several times, and this needs no hash.
   Entry* FindAgain(SlotId slot, std::string_view rest) const {
     if (last_ == nullptr || storage::LeadingSlot(last_->key_) != slot) return nullptr;
-    return std::string_view(last_->key_).substr(storage::kSlotPrefixBytes) == rest ? last_ : nullptr;
+    return EqualBytes(std::string_view(last_->key_).substr(storage::kSlotPrefixBytes), rest) ? last_
+                                                                                             : nullptr;
   }
   Entry* Find(std::string_view key, uint64_t hash) {
     for (size_t bucket = hash % kBuckets; buckets_[bucket] != 0; bucket = (bucket + 1) % kBuckets) {
       Entry* const entry = pool_[buckets_[bucket] - 1].get();
-      if (entry->hash_ == hash && entry->key_ == key) return last_ = entry;
+      if (entry->hash_ == hash && EqualBytes(entry->key_, key)) return last_ = entry;
     }
     return nullptr;
   }
@@ -71,7 +73,7 @@ class OpenEntries {
     ORRERY_CHECK(size_ + 1 < kBuckets);
     if (size_ == pool_.size()) pool_.push_back(std::make_unique<Entry>(&changed_));
     Entry* const entry = pool_[size_++].get();
-    entry->key_ = key;
+    AssignBytes(key, &entry->key_);
     entry->hash_ = hash;
     entry->bucket_ = hash % kBuckets;
     while (buckets_[entry->bucket_] != 0) entry->bucket_ = (entry->bucket_ + 1) % kBuckets;

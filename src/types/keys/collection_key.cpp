@@ -7,6 +7,7 @@
 
 #include "orrery/base/feature_level.h"
 #include "orrery/base/marks.h"
+#include "orrery/base/short_bytes.h"
 #include "orrery/storage/slot_row_key.h"
 #include "orrery/types/key_summary.h"
 #include "types/keys/deck_walk.h"
@@ -19,7 +20,9 @@ using storage::RowTag;
 
 CollectionKey::CollectionKey(storage::Transaction* transaction, uint8_t db, std::string_view key,
                              KeyType own_type)
-    : KeyView(transaction, db, key), own_type_(own_type), elements_prefix_(TagPrefix(TagOfType(own_type))) {}
+    : KeyView(transaction, db, key), own_type_(own_type) {
+  *CopyBytes(key_prefix(), elements_prefix_.Reset(row_key().size())) = static_cast<char>(tag());
+}
 
 const Row* CollectionKey::Find(std::string_view element) const {
   if (!Shows()) return nullptr;
@@ -30,17 +33,17 @@ const Row* CollectionKey::Find(std::string_view element) const {
 std::string CollectionKey::StartOfWalk(std::string_view from_bytes) const {
   std::string start;
   if (from_bytes.empty()) return start;
-  start.reserve(elements_prefix_.size() + from_bytes.size());
-  start.append(elements_prefix_).append(from_bytes);
+  start.reserve(elements_prefix().size() + from_bytes.size());
+  start.append(elements_prefix()).append(from_bytes);
   return start;
 }
 
 void CollectionKey::Visit(std::string_view from_bytes, const Visitor& visit) const {
   if (!Shows()) return;
-  transaction().Scan(elements_prefix_, StartOfWalk(from_bytes),
+  transaction().Scan(elements_prefix(), StartOfWalk(from_bytes),
                      [&](std::string_view row_key, const Row& row) {
                        return !IsVisible(row, transaction().now_ms()) ||
-                              visit(ElementOf(tag(), row_key.substr(elements_prefix_.size())), row);
+                              visit(ElementOf(tag(), row_key.substr(elements_prefix().size())), row);
                      });
 }
 
@@ -64,14 +67,14 @@ bool CollectionKey::ShowsJustStoredRows() const {
 std::string CollectionKey::ElementAfter(uint64_t order, uint64_t steps) const {
   constexpr size_t kSkipsWithoutBreakMax = 1024;
   if (ShowsJustStoredRows()) {
-    const storage::SlotRowKey from(transaction().context().slot, elements_prefix_, ElementOrderBytes(order));
+    const storage::SlotRowKey from(transaction().context().slot, elements_prefix(), ElementOrderBytes(order));
     const std::string_view prefix = from.view().substr(0, from.view().size() - kElementOrderBytes);
     const auto cursor = transaction().store_before().ScanPart(storage::Table::kRows, prefix, from.view(),
                                                               kSkipsWithoutBreakMax);
     cursor->Skip(steps);
     if (cursor->Valid()) return std::string(ElementOf(tag(), cursor->key().substr(prefix.size())));
   } else if (transaction().changed()) {
-    DeckWalk deck(*this, elements_prefix_, &transaction());
+    DeckWalk deck(*this, elements_prefix(), &transaction());
     if (auto element = deck.ElementAfter(order, steps)) return std::move(*element);
   }
   std::optional<std::string> found;
@@ -268,9 +271,9 @@ bool CollectionKey::TryKeepOnly(std::vector<std::string> elements) {
     const ElementRowKey row_key = ElementKey(element);
     bytes += std::string_view(row_key).size() + transaction().Get(row_key).PayloadBytes();
     if (bytes > kKeptBytesMax) return false;
-    element = std::string_view(row_key).substr(elements_prefix_.size());
+    element = std::string_view(row_key).substr(elements_prefix().size());
   }
-  transaction().RemoveAllBut(elements_prefix_, std::move(elements));
+  transaction().RemoveAllBut(elements_prefix(), std::move(elements));
   Changed();
   return true;
 }

@@ -4,6 +4,7 @@
 
 #include "orrery/base/big_endian.h"
 #include "orrery/base/numbers.h"
+#include "orrery/base/short_bytes.h"
 #include "types/keys/type_table.h"
 #include "types/keys/wide_integer.h"
 
@@ -66,9 +67,9 @@ std::string ElementBytes(RowTag tag, std::string_view element) {
 
 ElementRowKey::ElementRowKey(std::string_view prefix, RowTag tag, std::string_view element) {
   char* at = Reset(prefix.size() + (HasElementOrder(tag) ? kElementOrderBytes : 0) + element.size());
-  at += prefix.copy(at, prefix.size());
+  at = CopyBytes(prefix, at);
   if (HasElementOrder(tag)) at = WriteBigEndian(ElementOrder(element), kElementOrderBytes, at);
-  element.copy(at, element.size());
+  CopyBytes(element, at);
 }
 
 std::string_view ElementOf(RowTag tag, std::string_view bytes) {

@@ -9,6 +9,7 @@ namespace orrery::types {
 
 /// Sums of increments: each addend is an int64_t, so no number of them overflows this.
 __extension__ using Wide = __int128;
+__extension__ using UnsignedWide = unsigned __int128;
 
 inline int64_t ClampToInt64(Wide value) {
   constexpr Wide kMin = std::numeric_limits<int64_t>::min();

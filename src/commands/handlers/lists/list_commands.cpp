@@ -21,7 +21,7 @@ void Push(CommandContext& context) {
   ListKey key = ListAt(context, 1);
   if (!IsList(context, key)) return;
   if (kAbsent == Absent::kStaysAbsent && key.empty()) return context.reply.Integer(0);
-  std::vector<std::string_view> values;
+  ArgViews values;
   values.reserve(context.argc() - 2);
   for (size_t i = 2; i < context.argc(); ++i, context.transaction.MayTakeBreak())
     values.push_back(context.arg(i));

@@ -1,7 +1,6 @@
 #include "orrery/types/hash_type.h"
 
 #include <algorithm>
-#include <tuple>
 #include <vector>
 
 #include "orrery/base/packed_strings.h"
@@ -62,7 +61,7 @@ size_t HashKey::PurgeFields(size_t rows_max) {
   bool had_value = false;
   for (const std::string& element :
        FieldExpiryIndex(&transaction(), elements_prefix()).ExpiredRows(now_ms, rows_max)) {
-    const std::string element_key = elements_prefix() + element;
+    const std::string element_key = std::string(elements_prefix()) + element;
     const Row& stored = transaction().Get(element_key);
     if (!IsExpired(stored, now_ms)) continue;
     had_value = had_value || stored.HasValue();
@@ -90,32 +89,32 @@ void HashKey::VisitNames(const FieldVisitor& visit) const {
 
 // Fields with equal places, or with none, stay in the order of their rows.
 void HashKey::VisitByPlace(const FieldVisitor& visit, bool with_values) const {
-  struct Placed {
-    causality::Place place;
-    size_t name_at = 0;  // in `texts`; the value follows
-    std::optional<uint64_t> deadline_ms;
-  };
   constexpr size_t kUsualFieldBytes = 96;
-  std::vector<Placed> fields;
-  fields.reserve(Count());
+  // One number sorts much faster than a struct. It has the time of the place, its index, and the field's
+  // number.
+  std::vector<UnsignedWide> order;
+  order.reserve(Count());
+  std::vector<std::optional<uint64_t>> deadlines;  // up to the last field that has one
   PackedStrings texts;
   texts.Reserve(2 * Count(), kUsualFieldBytes * Count());
   std::string scratch;
   VisitShown({}, [&](std::string_view name, const ShownRow& shown) {
-    Placed& field = fields.emplace_back();
-    field.name_at = texts.size();
-    if (shown.row != nullptr) field.deadline_ms = DeadlineOf(*shown.row);
+    if (shown.row != nullptr) {
+      deadlines.resize(order.size());
+      deadlines.push_back(DeadlineOf(*shown.row));
+    }
     texts.Append(name);
     texts.Append(with_values ? ShowValue(shown, &scratch) : std::string_view());
-    field.place = shown.place;  // last, or this read would wait for the walk's write
+    // Last, or these reads would wait for the walk's write.
+    order.push_back(UnsignedWide{shown.place.time} << 64 | shown.place.index << 32 | order.size());
     return true;
   });
-  std::ranges::sort(fields, [](const Placed& a, const Placed& b) {
-    return std::tie(a.place.time, a.place.index, a.name_at) <
-           std::tie(b.place.time, b.place.index, b.name_at);
-  });
-  for (const Placed& field : fields)
-    visit({texts[field.name_at], texts[field.name_at + 1], field.deadline_ms});
+  std::ranges::sort(order);
+  for (const UnsignedWide placed : order) {
+    const size_t field = static_cast<uint32_t>(placed);
+    visit(
+        {texts[2 * field], texts[2 * field + 1], field < deadlines.size() ? deadlines[field] : std::nullopt});
+  }
 }
 
 }  // namespace orrery::types

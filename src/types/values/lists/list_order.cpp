@@ -26,7 +26,7 @@ size_t CountWhile(size_t n, const Predicate& holds) {
 
 }  // namespace
 
-ListOrder::ListOrder(storage::Transaction* transaction, const std::string& prefix)
+ListOrder::ListOrder(storage::Transaction* transaction, std::string_view prefix)
     : has_base_(!transaction->IsRemoved(prefix)), index_(transaction, prefix) {
   transaction->VisitOwn(prefix, [&](std::string_view row_key, bool stood, const causality::Row& now) {
     if (stood == now.HasValue()) return;

@@ -20,7 +20,7 @@ namespace orrery::types {
 class ListOrder {
  public:
   /// prefix: the common prefix of the list's element rows.
-  ListOrder(storage::Transaction* transaction, const std::string& prefix);
+  ListOrder(storage::Transaction* transaction, std::string_view prefix);
 
   /// The number of positions before this one.
   uint64_t CountBefore(std::string_view position);

@@ -1,6 +1,7 @@
 #include "orrery/types/list_position.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstdint>
 #include <limits>
 #include <numeric>
@@ -24,13 +25,12 @@ int64_t StrideAt(size_t offset_in_path) {
   return offset_in_path == 0 ? 1 : kInnerStride;
 }
 
-void AppendNumber(int64_t number, std::string* out) {
+void PutNumber(int64_t number, RawEncoder* out) {
   const auto amount = static_cast<uint64_t>(number < 0 ? -number : number);
-  uint8_t bytes = 0;
-  while (bytes < 8 && amount >> (8 * bytes) != 0) ++bytes;
-  out->push_back(static_cast<char>(number < 0 ? kZero - bytes : kZero + bytes));
+  const int bytes = (std::bit_width(amount) + 7) / 8;
+  out->PutU8(static_cast<uint8_t>(number < 0 ? kZero - bytes : kZero + bytes));
   const uint64_t shown = number < 0 ? ~amount : amount;
-  for (size_t i = bytes; i-- > 0;) out->push_back(static_cast<char>(shown >> (8 * i)));
+  for (int i = bytes; i-- > 0;) out->PutU8(static_cast<uint8_t>(shown >> (8 * i)));
 }
 
 int64_t GetNumber(Decoder* in) {
@@ -67,12 +67,11 @@ std::optional<Step> FirstStep(std::string_view path, bool* ok) {
 }
 
 std::string PathOf(std::string_view prefix, int64_t number, const Dot& dot) {
-  std::string path;
-  path.reserve(prefix.size() + 24);
-  path.append(prefix);
-  AppendNumber(number, &path);
-  Encoder out(&path);
-  causality::Encode(dot, &out);
+  std::string path(prefix);
+  Encoder(&path).PutAtMost(1 + sizeof(number) + causality::kDotBytesMax, [&](RawEncoder* out) {
+    PutNumber(number, out);
+    causality::Encode(dot, out);
+  });
   return path;
 }
 
