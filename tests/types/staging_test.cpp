@@ -217,6 +217,27 @@ TEST_F(StagingTypeTest, SortedSetsThatCameAndWentLeaveNothing) {
   });
 }
 
+TEST_F(StagingTypeTest, TemporaryKeysLeaveNothing) {
+  constexpr size_t kKeys = 1000;
+  staged_.Run([](Transaction& transaction) {
+    for (size_t i = 0; i < kKeys; ++i) {
+      const std::string key = std::to_string(i);
+      ZsetKey(&transaction, 0, key).Set("staged", 1);
+      ZsetKey(&transaction, 0, key).ExpireAt(transaction.now_ms() + 1000);
+      if (i % 2 == 0) Stage(transaction);
+      ZsetKey(&transaction, 0, key).Set("touched", 2);
+      ZsetKey(&transaction, 0, key).Remove();
+      ASSERT_FALSE(ZsetKey(&transaction, 0, key).exists());
+      transaction.NextCommand();
+    }
+    Stage(transaction);
+    EXPECT_EQ(transaction.ChangedBytes(), 0U);
+    const auto& view = dynamic_cast<const storage::BufferedRowStore&>(transaction.store_before());
+    EXPECT_LT(view.pending().capacity(), kKeys / 4);
+  });
+  EXPECT_EQ(staged_.Dump(storage::Table::kRows), "");
+}
+
 TEST_F(StagingTypeTest, DeadlinesAreListedOnlyAtTheCommit) {
   staged_.Run([](Transaction& transaction) {
     Hash(transaction).Put("f", "v");

@@ -305,6 +305,9 @@ class Transaction {
   /// Removes all rows whose key begins with prefix, with a single scope. Also drops what this command
   /// has added there.
   void RemoveScope(std::string_view prefix);
+  /// The same for all rows of a key. If this transaction has made the key, and it is small, it just takes the
+  /// rows back. A script may use a million temporary keys, and their scopes would all stay in memory.
+  void RemoveKey(std::string_view key_prefix);
   /// Like RemoveScope, for the rows before `end`, which begins with prefix. `shown`: how many of them
   /// ScanShown finds. REQUIRES: the rows are elements of one key, whose type has no CountedIndex.
   void RemoveUpTo(std::string_view prefix, std::string end, uint64_t shown);
@@ -392,6 +395,7 @@ class Transaction {
   TouchedRow* Find(std::string_view row_key, IfAbsent if_absent);
   static const causality::Row& Lend(TouchedRow* touched);
   TouchedRow& Load(std::string_view row_key) { return *Find(row_key, IfAbsent::kTouch); }
+  bool TryTakeBack(std::string_view key_prefix);
   void AddScope(causality::ScopeRemoval scope);
   std::optional<std::string_view> FindAttached(std::string_view row_key) const;
   std::span<const EncodedRows::KeyAndRow> AttachedUnder(std::string_view prefix) const;
