@@ -68,7 +68,7 @@ TEST_F(RequestRunnerTest, RepeatedStepDoesNotRenewTheLease) {
   const Request request =
       StepRequest({}, id_, {.kind = Step::Kind::kAwait, .lease_ms = kLeaseTicks * kTickMs});
   for (uint64_t tick = 0; tick < kLeaseTicks; ++tick) {
-    runner_.holds().Run(request, {*context_.store, runner_.Begin(*slot_, /*expects_changes=*/true)},
+    runner_.holds().Run(request, {*context_.store, runner_.NextContext(*slot_, /*expects_changes=*/true)},
                         /*packer=*/nullptr);
     EXPECT_TRUE(runner_.holds().IsHeld(id_));
     runner_.holds().Tick();

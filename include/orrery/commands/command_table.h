@@ -33,8 +33,8 @@ class CommandTable {
 
   /// Returns nullptr for an unknown name. For a name such as "client|kill", use FindFull.
   const CommandSpec* Find(std::string_view name) const;
-  /// The command's index in commands(); kUnknown for an unknown name.
   static constexpr size_t kUnknown = SIZE_MAX;
+  /// The command's index in commands(), or kUnknown. GCC would pass an optional through memory.
   size_t IndexOf(std::string_view name) const;
   /// Returns nullptr for an unknown name.
   static const CommandSpec* FindSubcommand(const CommandSpec& parent, std::string_view name);

@@ -38,7 +38,8 @@ bool Coordinator::RunInPlace(const std::vector<PendingPtr>& requests, uint64_t i
     if (*room <= 0 || !MayRunInPlace(&slot, pending)) return false;
     storage::Transaction* changes = in_place_.Find(slot.id);
     if (changes == nullptr)
-      changes = in_place_.Emplace(slot.id, *context_.store, runner_.Begin(slot, /*expects_changes=*/true));
+      changes =
+          in_place_.Emplace(slot.id, *context_.store, runner_.NextContext(slot, /*expects_changes=*/true));
     pending.request.reply_share = static_cast<uint32_t>(*room);
     std::string& reply = pending.response.reply;
     if (!RunNextCommand(context_, pending.request, instant_ms, changes, &reply)) return false;

@@ -103,7 +103,7 @@ bool RequestRunner::SettleInstant(Request* request) const {
 
 // ---- executing ----
 
-storage::Transaction::Context RequestRunner::Begin(const CoordinatedSlot& slot, bool expects_changes) {
+storage::Transaction::Context RequestRunner::NextContext(const CoordinatedSlot& slot, bool expects_changes) {
   SlotReplica& replica = context_.slots->At(slot.id);
   context_.hybrid->ObserveStored(replica.newest());
   auto next = NextEventIn(context_, replica, slot.id, slot.run.ActorOf(context_.self), turn_.wall_ms);
@@ -157,7 +157,7 @@ bool RequestRunner::Execute(CoordinatedSlot* slot, PendingPtr pending, Execution
   execution->is_part = execution->brings_late_part = execution->is_malformed = false;
   execution->pending = std::move(pending);
   const auto begin = [&] {
-    storage::Transaction::Context next = Begin(*slot, request.traits.writes || request.step);
+    storage::Transaction::Context next = NextContext(*slot, request.traits.writes || request.step);
     if (request.instant.ms != 0) next.now_ms = request.instant.ms;
     return next;
   };
@@ -271,7 +271,7 @@ bool RequestRunner::Conclude(Execution* execution) {
 }
 
 std::string RequestRunner::DryRun(const CoordinatedSlot& slot, const Request& request) {
-  storage::Transaction transaction(*context_.store, Begin(slot, /*expects_changes=*/false));
+  storage::Transaction transaction(*context_.store, NextContext(slot, /*expects_changes=*/false));
   std::string reply;
   context_.executor->Execute(request, &transaction, &reply);
   // The next real command on these rows starts the repair.

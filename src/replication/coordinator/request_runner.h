@@ -63,7 +63,7 @@ class RequestRunner final : private storage::FoldRule, private storage::ExpiryWi
   /// Returns whether it applied an event.
   bool Complete(Execution* execution);
   /// For the transaction that makes the slot's next event.
-  storage::Transaction::Context Begin(const CoordinatedSlot& slot, bool expects_changes);
+  storage::Transaction::Context NextContext(const CoordinatedSlot& slot, bool expects_changes);
   /// Returns the reply that the request would get now, or an empty string if its rows are damaged.
   std::string DryRun(const CoordinatedSlot& slot, const Request& request);
 

@@ -77,7 +77,6 @@ void SlotPrefetcher::AheadOf(const std::vector<PendingPtr>& arrived, size_t at) 
   if (const size_t next = at + kQueuesAhead; next < arrived.size()) {
     if (next % kGroupSize == 0) GroupAt(arrived, next);
     State(arrived[next]->request.slot);
-    context_.store->PrefetchRow(arrived[next]->row_hint);  // the processor drops some prefetches of a group
   }
   if (at + 1 < arrived.size()) Queues(arrived[at + 1]->request.slot);
 }
