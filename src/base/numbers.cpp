@@ -11,7 +11,7 @@
 #include <limits>
 
 #include "orrery/base/check.h"
-#include "orrery/base/varint.h"
+#include "orrery/base/little_endian.h"
 
 namespace orrery {
 namespace {
@@ -28,7 +28,6 @@ constexpr size_t kWordDigits = sizeof(uint64_t);
 /// neighbors to numbers of two, four and eight digits. REQUIRES: 0 < count <= kWordDigits, and *value is 0
 /// unless the count is kWordDigits.
 bool TakeDigits(const char* text, size_t count, uint64_t* value) {
-  constexpr uint64_t kEachByte = 0x0101010101010101;
   uint64_t word = (LoadLittle<uint64_t>(text) ^ ('0' * kEachByte)) << (8 * (kWordDigits - count));
   if (((word | (word + 6 * kEachByte)) & (0xf0 * kEachByte)) != 0) return false;
   word = (10 * word + (word >> 8)) & 0x00ff00ff00ff00ff;

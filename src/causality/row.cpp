@@ -39,19 +39,6 @@ void WriteCell(const Cell& cell, RawEncoder* out) {
   if (cell.kind == CellKind::kValue) cell.past.Encode(out);
 }
 
-// Unlike an assignment, this need not touch the past, which is nearly always empty.
-void CopyCell(const Cell& from, Cell* to) {
-  auto& [kind, dot, birth, hlc, payload, past, place, is_chunked] = *to;
-  kind = from.kind;
-  dot = from.dot;
-  birth = from.birth;
-  hlc = from.hlc;
-  AssignBytes(from.payload, &payload);
-  if (!past.empty() || !from.past.empty()) past = from.past;
-  place = from.place;
-  is_chunked = from.is_chunked;
-}
-
 Place DecodePlace(Decoder* in, HybridTime hlc) {
   const HybridTime time = hlc - in->GetVarint();
   const Place place{time, in->GetVarint()};
@@ -129,13 +116,9 @@ const Cell* Row::NewestValue() const {
 }
 
 void Row::CopyCellsOf(const Dot& dot, std::vector<Cell>* written) const {
-  size_t count = 0;
-  for (const Cell& cell : cells) {
-    if (cell.dot != dot) continue;
-    if (count == written->size()) written->emplace_back();
-    CopyCell(cell, &(*written)[count++]);
-  }
-  written->resize(count);
+  const auto has_dot = [&](const Cell& cell) { return cell.dot == dot; };
+  written->resize(static_cast<size_t>(std::ranges::count_if(cells, has_dot)));
+  std::ranges::copy_if(cells, written->begin(), has_dot);
 }
 
 VersionVector Row::Clock() const {

@@ -17,8 +17,6 @@ using causality::Row;
 
 Transaction::Transaction(const RowStore& store, const Context& context)
     : stored_(store), store_(&store), context_(context) {}
-Transaction::Transaction(const RowStore& store, absl::FunctionRef<Context()> make_context)
-    : stored_(store), store_(&store), context_(make_context()) {}
 Transaction::Transaction(Transaction&&) noexcept = default;
 Transaction::~Transaction() {
   context_.breaks = nullptr;

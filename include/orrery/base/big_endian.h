@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "orrery/base/varint.h"
+#include "orrery/base/little_endian.h"
 
 namespace orrery {
 

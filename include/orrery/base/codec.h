@@ -6,25 +6,57 @@
 #include <string_view>
 #include <utility>
 
+#include "orrery/base/little_endian.h"
 #include "orrery/base/short_bytes.h"
 #include "orrery/base/varint.h"
 
 namespace orrery {
 
 /// Writes Encoder's formats into memory that is known to be large enough. Each varint needs room for
-/// kVarintBytesMax bytes.
-class RawEncoder {
+/// kVarintBytesMax bytes. A derived class says where: it has end() and Advance(bytes).
+class UncheckedEncoder {
+ public:
+  void PutU8(this auto& self, uint8_t v) { self.PutFixed(v); }
+  void PutU16(this auto& self, uint16_t v) { self.PutFixed(v); }
+  void PutU64(this auto& self, uint64_t v) { self.PutFixed(v); }
+  void PutVarint(this auto& self, uint64_t v) { self.Advance(varint::Write(v, self.end())); }
+  void PutBytes(this auto& self, std::string_view bytes) {
+    self.PutVarint(bytes.size());
+    self.PutRaw(bytes);
+  }
+  void PutRaw(this auto& self, std::string_view bytes) {
+    CopyBytes(bytes, self.end());
+    self.Advance(bytes.size());
+  }
+  void PutFixed(this auto& self, auto v) {
+    StoreLittle(v, self.end());
+    self.Advance(sizeof(v));
+  }
+};
+
+/// Encodes into the caller's memory.
+class RawEncoder : public UncheckedEncoder {
  public:
   explicit RawEncoder(char* at) : at_(at) {}
 
-  void PutU8(uint8_t v) { *at_++ = static_cast<char>(v); }
-  void PutU64(uint64_t v) { StoreLittle(v, std::exchange(at_, at_ + sizeof(v))); }
-  void PutVarint(uint64_t v) { at_ += varint::Write(v, at_); }
-  void PutBytes(std::string_view bytes) { at_ = varint::WriteSized(bytes, at_); }
   char* end() const { return at_; }
+  void Advance(size_t bytes) { at_ += bytes; }
 
  private:
   char* at_;
+};
+
+/// Encodes a few small values into a buffer of its own. They must fit into N bytes.
+template <size_t N>
+class PieceEncoder : public UncheckedEncoder {
+ public:
+  std::string_view bytes() const { return {bytes_, size_}; }
+  char* end() { return bytes_ + size_; }
+  void Advance(size_t bytes) { size_ += bytes; }
+
+ private:
+  char bytes_[N + kVarintBytesMax];  // varint::Write overwrites some bytes after the value
+  size_t size_ = 0;
 };
 
 /// Appends values to a byte string that the caller owns: little-endian integers of fixed width, LEB128
@@ -71,27 +103,6 @@ class Encoder {
     PutRaw({bytes, sizeof(v)});
   }
   std::string* out_;
-};
-
-/// Encodes a few small values, in Encoder's formats, into a buffer of its own. They must fit into N bytes.
-template <size_t N>
-class PieceEncoder {
- public:
-  void PutU8(uint8_t v) { bytes_[size_++] = static_cast<char>(v); }
-  void PutU16(uint16_t v) { PutFixed(v); }
-  void PutU64(uint64_t v) { PutFixed(v); }
-  void PutVarint(uint64_t v) { size_ += varint::Write(v, bytes_ + size_); }
-  void PutRaw(std::string_view raw) { size_ += raw.copy(bytes_ + size_, raw.size()); }
-  std::string_view bytes() const { return {bytes_, size_}; }
-
- private:
-  template <typename T>
-  void PutFixed(T v) {
-    StoreLittle(v, bytes_ + size_);
-    size_ += sizeof(v);
-  }
-  char bytes_[N + kVarintBytesMax];  // varint::Write overwrites some bytes after the value
-  size_t size_ = 0;
 };
 
 /// Reads what Encoder wrote. The input may be hostile. After the first short or malformed read, ok() stays

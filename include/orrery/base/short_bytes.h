@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "orrery/base/little_endian.h"
+
 namespace orrery {
 
 // A command copies, compares and searches dozens of byte strings, and most are as short as a key. A call of
@@ -21,13 +23,6 @@ template <size_t kPartBytes>
 void CopyBothEnds(const char* from, size_t size, char* to) {
   std::memcpy(to, from, kPartBytes);
   std::memcpy(to + size - kPartBytes, from + size - kPartBytes, kPartBytes);
-}
-
-// The first byte is the lowest.
-inline uint64_t WordAt(std::string_view bytes, size_t at) {
-  uint64_t word = 0;
-  std::memcpy(&word, bytes.data() + at, sizeof(word));
-  return std::endian::native == std::endian::little ? word : std::byteswap(word);
 }
 
 }  // namespace short_bytes
@@ -74,19 +69,20 @@ inline bool EqualBytes(std::string_view a, std::string_view b) {
   const size_t size = a.size();
   if (size != b.size()) return false;
   if (size < 8 || size > kShortBytesMax) return a == b;
-  const auto differences = [&](size_t at) { return short_bytes::WordAt(a, at) ^ short_bytes::WordAt(b, at); };
+  const auto differences = [&](size_t at) {
+    return LoadLittle<uint64_t>(&a[at]) ^ LoadLittle<uint64_t>(&b[at]);
+  };
   const uint64_t at_ends = differences(0) | differences(size - 8);
   return (size <= 16 ? at_ends : at_ends | differences(8) | differences(size - 16)) == 0;
 }
 
 /// Like bytes.find(wanted, from). Fast if that is near.
 inline size_t FindByte(std::string_view bytes, char wanted, size_t from = 0) {
-  constexpr uint64_t kEachByte = 0x0101010101010101;
   if (from + 8 > bytes.size()) return bytes.find(wanted, from);
   const size_t last = bytes.size() - 8;
   for (size_t next = from; next < from + kShortBytesMax; next += 8) {
     const size_t at = next < last ? next : last;
-    const uint64_t word = short_bytes::WordAt(bytes, at) ^ (static_cast<uint8_t>(wanted) * kEachByte);
+    const uint64_t word = LoadLittle<uint64_t>(&bytes[at]) ^ (static_cast<uint8_t>(wanted) * kEachByte);
     // The lowest of these bits belongs to the first zero byte.
     const uint64_t zeros = (word - kEachByte) & ~word & (0x80 * kEachByte);
     if (zeros != 0) return at + static_cast<size_t>(std::countr_zero(zeros)) / 8;

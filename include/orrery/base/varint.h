@@ -3,42 +3,21 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
-#include <cstring>
 #include <string_view>
 
+#include "orrery/base/little_endian.h"
 #include "orrery/base/short_bytes.h"
 
 namespace orrery {
 
 inline constexpr size_t kVarintBytesMax = 10;
 
-/// Reads a little-endian integer, on any machine. The address need not be aligned.
-template <typename T>
-T LoadLittle(const char* from) {
-  T value = 0;
-  if constexpr (std::endian::native == std::endian::little) {
-    std::memcpy(&value, from, sizeof(T));
-  } else {
-    for (size_t i = sizeof(T); i-- > 0;) value = static_cast<T>(value << 8 | static_cast<uint8_t>(from[i]));
-  }
-  return value;
-}
-
-template <typename T>
-void StoreLittle(T value, char* to) {
-  if constexpr (std::endian::native == std::endian::little) {
-    std::memcpy(to, &value, sizeof(T));
-  } else {
-    for (size_t i = 0; i < sizeof(T); ++i) to[i] = static_cast<char>(value >> (8 * i));
-  }
-}
-
 /// LEB128: seven bits per byte, the lowest first, with the top bit set in all bytes but the last. Clocks
 /// contain many long varints, so this code handles eight bytes at once. It moves groups of 28, 14 and 7 bits,
 /// in three steps, instead of looping over the bytes.
 namespace varint {
 
-inline constexpr uint64_t kContinued = 0x8080808080808080;
+inline constexpr uint64_t kContinued = 0x80 * kEachByte;
 inline constexpr size_t kWordBytes = 8;
 inline constexpr size_t kWordBits = 7 * kWordBytes;
 

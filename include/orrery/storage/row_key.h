@@ -49,7 +49,7 @@ std::string KeyPrefix(uint8_t db, std::string_view key);
 /// The bytes with which all rows of the key with this tag begin, and no others.
 std::string TagPrefix(uint8_t db, std::string_view key, RowTag tag);
 /// The same for the key of another TagPrefix, such as the row key of its string.
-std::string WithTag(std::string_view tag_prefix, RowTag tag);
+InlineBytes WithTag(std::string_view tag_prefix, RowTag tag);
 /// The bytes with which all rows of the database begin, and no others.
 std::string DbPrefix(uint8_t db);
 /// The slot as two big-endian bytes. All keys of kRows, kCounts, kExpiry and kIndex begin with it.

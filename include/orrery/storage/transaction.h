@@ -128,8 +128,6 @@ class Transaction {
   };
 
   Transaction(const RowStore& store, const Context& context);
-  /// Spares the copy of a new context, which would have to wait until that is in the cache.
-  Transaction(const RowStore& store, absl::FunctionRef<Context()> make_context);
   Transaction(Transaction&&) noexcept;
   ~Transaction();
 

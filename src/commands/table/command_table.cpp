@@ -5,6 +5,7 @@
 
 #include "commands/table/command_families.h"
 #include "orrery/base/check.h"
+#include "orrery/base/little_endian.h"
 
 namespace orrery::commands {
 namespace {
@@ -16,7 +17,6 @@ constexpr size_t kHeadBytes = sizeof(uint64_t);
 
 // Lowers eight bytes at once. A sum has its top bit set where the byte is at least 'A', or above 'Z'.
 uint64_t LowerWord(uint64_t word) {
-  constexpr uint64_t kEachByte = 0x0101010101010101;
   const uint64_t low_bits = word & (0x7f * kEachByte);
   const uint64_t from_a = low_bits + (0x80 - 'A') * kEachByte;
   const uint64_t after_z = low_bits + (0x7f - 'Z') * kEachByte;

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "orrery/base/marks.h"
-#include "orrery/base/prefetch.h"
 
 namespace orrery::replication {
 namespace {
@@ -155,8 +154,10 @@ bool CommitTracker::MayReplyEarly(const CoordinatedSlot& slot, const PendingRequ
 }
 
 bool CommitTracker::HasReplies(const CoordinatedSlot& slot) const {
-  const auto is_of_slot = [&slot](const PendingPtr& early) { return early->request.slot == slot.id; };
-  return !slot.commit.replies.empty() || std::ranges::any_of(early_replies_, is_of_slot);
+  for (const PendingRequest& early : early_replies_) {
+    if (early.request.slot == slot.id) return true;
+  }
+  return !slot.commit.replies.empty();
 }
 
 const std::vector<SlotId>& CommitTracker::TakeDue() {
@@ -191,13 +192,8 @@ bool CommitTracker::HasEnoughCopies(const CoordinatedSlot& slot, const PendingRe
          slot.quorum.IsInWriteZones(*context_.view, reply.event);
 }
 
-// The commit has pushed them out of the nearest caches.
 void CommitTracker::ReleaseEarlyReplies() {
-  for (PendingPtr& early : early_replies_) {
-    PrefetchBytes(early.get(), sizeof(PendingRequest));
-    Finish(std::move(early));
-  }
-  early_replies_.clear();
+  while (!early_replies_.empty()) Finish(early_replies_.pop_front());
 }
 
 void CommitTracker::Finish(PendingPtr reply) {
@@ -222,10 +218,8 @@ void CommitTracker::FailAll(PendingQueue replies, const std::string& why) {
 
 void CommitTracker::FailReplies(CoordinatedSlot* slot, const std::string& why) {
   FailAll(slot->commit.replies.TakeAll(), why);
-  for (PendingPtr& early : early_replies_) {
-    if (early->request.slot == slot->id) Fail(std::move(early), why);
-  }
-  std::erase(early_replies_, nullptr);
+  const auto is_of_slot = [slot](const PendingRequest& early) { return early.request.slot == slot->id; };
+  FailAll(early_replies_.TakeIf(is_of_slot), why);
 }
 
 void CommitTracker::FailExpiredReplies(CoordinatedSlot* slot, uint64_t now_us) {
@@ -235,7 +229,7 @@ void CommitTracker::FailExpiredReplies(CoordinatedSlot* slot, uint64_t now_us) {
 }
 
 void CommitTracker::FailEarlyReplies(const std::string& why) {
-  for (PendingPtr& early : std::exchange(early_replies_, {})) Fail(std::move(early), why);
+  FailAll(early_replies_.TakeAll(), why);
 }
 
 void CommitTracker::OnDiskError(CoordinatedSlot* slot, const std::string& why) {

@@ -84,8 +84,8 @@ class CommitTracker {
   Completions& completions_;
   DeferredAcks deferred_acks_;
   SlotSet due_;
-  std::vector<SlotId> taken_;              ///< the result of TakeDue
-  std::vector<PendingPtr> early_replies_;  ///< no queue, so that ReleaseEarlyReplies can prefetch
+  std::vector<SlotId> taken_;  ///< the result of TakeDue
+  PendingQueue early_replies_;
 };
 
 }  // namespace orrery::replication

@@ -27,19 +27,19 @@ std::unique_ptr<LongCommands::Job> LongCommands::NewJob() {
   return job->fiber != nullptr ? std::move(job) : nullptr;
 }
 
-bool LongCommands::Start(ExecutionPtr* execution, absl::FunctionRef<storage::Transaction::Context()> begin) {
+bool LongCommands::Start(ExecutionPtr* execution, const storage::Transaction::Context& next) {
   const size_t step_bytes = (*execution)->step_bytes;
   const SlotId slot = (*execution)->slot->id;
   if (spare_ == nullptr) spare_ = NewJob();
   if (spare_ == nullptr) {
-    storage::Transaction transaction(*context_.store, begin);
+    storage::Transaction transaction(*context_.store, next);
     context_.work.RunStep(step_bytes, [&] { body_(execution->get(), &transaction); });
     return true;
   }
   spare_->execution = std::move(*execution);
   spare_->bytes = 0;
   spare_->script = {};
-  spare_->transaction.emplace(*context_.store, begin);
+  spare_->transaction.emplace(*context_.store, next);
   if (context_.work.ResultOf(step_bytes, [&] { return Enter(spare_.get(), Until::kNextBreak); })) {
     *execution = std::move(spare_->execution);
     return true;

@@ -33,7 +33,7 @@ class LongCommands final : public storage::Breaks {
   LongCommands& operator=(const LongCommands&) = delete;
 
   /// Returns whether the body has ended. Otherwise it keeps the execution, and *execution gets a new one.
-  bool Start(ExecutionPtr* execution, absl::FunctionRef<storage::Transaction::Context()> begin);
+  bool Start(ExecutionPtr* execution, const storage::Transaction::Context& next);
   /// Returns the execution if the body has ended, and null otherwise. REQUIRES: the slot is paused.
   ExecutionPtr Resume(SlotId slot, Until until);
   /// The slot whose command goes on next. REQUIRES: one is paused.

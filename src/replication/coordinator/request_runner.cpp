@@ -156,16 +156,13 @@ bool RequestRunner::Execute(CoordinatedSlot* slot, PendingPtr pending, Execution
   execution->slot = slot;
   execution->is_part = execution->brings_late_part = execution->is_malformed = false;
   execution->pending = std::move(pending);
-  const auto begin = [&] {
-    storage::Transaction::Context next = NextContext(*slot, request.traits.writes || request.step);
-    if (request.instant.ms != 0) next.now_ms = request.instant.ms;
-    return next;
-  };
+  storage::Transaction::Context next = NextContext(*slot, request.traits.writes || request.step);
+  if (request.instant.ms != 0) next.now_ms = request.instant.ms;
   const size_t rows_before = long_commands_.rows_counted();
   if (!MayTakeLong(*slot, request)) {
-    storage::Transaction transaction(*context_.store, begin);
+    storage::Transaction transaction(*context_.store, next);
     context_.work.RunStep(execution->step_bytes, [&] { RunBody(execution, &transaction); });
-  } else if (!long_commands_.Start(result, begin)) {
+  } else if (!long_commands_.Start(result, next)) {
     return false;
   }
   execution->rows_read = long_commands_.rows_counted() - rows_before;

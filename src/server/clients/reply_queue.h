@@ -40,7 +40,7 @@ class ReplyQueue {
   /// Appends a place and returns its number.
   uint64_t Push() {
     if (size_ == ring_.size()) Grow();
-    Place& place = ring_[(first_ + size_) & mask_];
+    Place& place = ring_[(first_ + size_) & (ring_.size() - 1)];
     place.done = place.silent = place.is_awaited = false;
     place.command = nullptr;
     place.request = {};
@@ -49,7 +49,7 @@ class ReplyQueue {
   }
   Place& At(uint64_t number) {
     ORRERY_CHECK(number >= first_ && number < first_ + size_);
-    return ring_[number & mask_];
+    return ring_[number & (ring_.size() - 1)];
   }
   Place& Front() { return At(first_); }
   bool IsFront(uint64_t number) const { return number == first_; }
@@ -57,7 +57,7 @@ class ReplyQueue {
   /// Replies that wait for an earlier one.
   size_t ReadyCount() const {
     size_t ready = 0;
-    for (size_t i = 0; i < size_; ++i) ready += ring_[(first_ + i) & mask_].done ? 1 : 0;
+    for (size_t i = 0; i < size_; ++i) ready += ring_[(first_ + i) & (ring_.size() - 1)].done ? 1 : 0;
     return ready;
   }
   /// Call this before the input buffer changes. See ArgumentPreview::Borrow.
@@ -85,14 +85,12 @@ class ReplyQueue {
     std::vector<Place> larger(ring_.empty() ? 4 : ring_.size() * 2);
     for (size_t i = 0; i < size_; ++i) {
       const uint64_t number = first_ + i;
-      larger[number & (larger.size() - 1)] = std::move(ring_[number & mask_]);
+      larger[number & (larger.size() - 1)] = std::move(ring_[number & (ring_.size() - 1)]);
     }
     ring_ = std::move(larger);
-    mask_ = ring_.size() - 1;
   }
 
   std::vector<Place> ring_;  ///< the size is a power of two
-  size_t mask_ = 0;          ///< that size minus one, which takes no division
   uint64_t first_ = 0;
   size_t size_ = 0;
   uint64_t kept_ = 0;  ///< places before this number borrow nothing

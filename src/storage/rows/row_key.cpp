@@ -106,9 +106,10 @@ std::string TagPrefix(uint8_t db, std::string_view key, RowTag tag) {
   return EncodeRowKey({db, key, tag, {}});
 }
 
-std::string WithTag(std::string_view tag_prefix, RowTag tag) {
-  std::string prefix(tag_prefix);
-  prefix.back() = static_cast<char>(tag);
+InlineBytes WithTag(std::string_view tag_prefix, RowTag tag) {
+  InlineBytes prefix;
+  const std::string_view key_prefix = tag_prefix.substr(0, tag_prefix.size() - 1);
+  *CopyBytes(key_prefix, prefix.Reset(key_prefix.size() + 1)) = static_cast<char>(tag);
   return prefix;
 }
 

@@ -20,9 +20,9 @@ using storage::RowTag;
 
 CollectionKey::CollectionKey(storage::Transaction* transaction, uint8_t db, std::string_view key,
                              KeyType own_type)
-    : KeyView(transaction, db, key), own_type_(own_type) {
-  *CopyBytes(key_prefix(), elements_prefix_.Reset(row_key().size())) = static_cast<char>(tag());
-}
+    : KeyView(transaction, db, key),
+      own_type_(own_type),
+      elements_prefix_(storage::WithTag(row_key(), tag())) {}
 
 const Row* CollectionKey::Find(std::string_view element) const {
   if (!Shows()) return nullptr;

@@ -62,7 +62,7 @@ KeyView::KeyView(storage::Transaction* transaction, uint8_t db, std::string_view
       stored_key_(storage::StoredTagPrefix(transaction->context().slot, db, key, RowTag::kString)) {}
 
 std::string KeyView::TagPrefix(RowTag tag) const {
-  return storage::WithTag(row_key(), tag);
+  return std::string(storage::WithTag(row_key(), tag));
 }
 
 const Row& KeyView::row() const {

@@ -6,6 +6,7 @@
 #include <limits>
 #include <numeric>
 
+#include "orrery/base/big_endian.h"
 #include "orrery/base/codec.h"
 
 namespace orrery::types {
@@ -29,8 +30,7 @@ void PutNumber(int64_t number, RawEncoder* out) {
   const auto amount = static_cast<uint64_t>(number < 0 ? -number : number);
   const int bytes = (std::bit_width(amount) + 7) / 8;
   out->PutU8(static_cast<uint8_t>(number < 0 ? kZero - bytes : kZero + bytes));
-  const uint64_t shown = number < 0 ? ~amount : amount;
-  for (int i = bytes; i-- > 0;) out->PutU8(static_cast<uint8_t>(shown >> (8 * i)));
+  if (bytes > 0) *out = RawEncoder(WriteBigEndian(number < 0 ? ~amount : amount, bytes, out->end()));
 }
 
 int64_t GetNumber(Decoder* in) {

@@ -31,7 +31,7 @@ constexpr std::array<char, 256> kZeroBytes = {};
 constexpr std::string_view kZeros(kZeroBytes.data(), kZeroBytes.size());
 
 std::string PrefixOfChunks(std::string_view row_key, const causality::Dot& birth) {
-  std::string prefix = WithTag(row_key, RowTag::kChunk);
+  std::string prefix(WithTag(row_key, RowTag::kChunk));
   Encoder out(&prefix);
   Encode(birth, &out);
   return prefix;
@@ -195,7 +195,7 @@ void ChunkedValue::VisitRows(uint64_t first, uint64_t end, const OnRow& on_row) 
   }
   // Only a walk over all of the key's chunks is checked against their totals.
   const bool is_all = first == 0 && end == ChunksFor(size());
-  const std::string prefix = is_all ? WithTag(row_key_, RowTag::kChunk) : prefix_;
+  const std::string prefix = is_all ? std::string(WithTag(row_key_, RowTag::kChunk)) : prefix_;
   const std::string from = is_all ? std::string() : ChunkKey(RowOfChunk(first));
   transaction_.ScanChunks(prefix, from, [&](std::string_view chunk_key, std::string_view payload) {
     if (!chunk_key.starts_with(prefix_)) return true;
@@ -317,7 +317,7 @@ void ClearString(storage::Transaction* transaction, std::string_view row_key) {
 }
 
 void PurgeLeftoverChunks(storage::Transaction* transaction, std::string_view chunks_prefix) {
-  const std::string row_key = WithTag(chunks_prefix, RowTag::kString);
+  const InlineBytes row_key = WithTag(chunks_prefix, RowTag::kString);
   if (transaction->Get(row_key).HasValue()) return;
   ORRERY_MARK("leftover chunks purged");
   RemoveStringAndChunks(transaction, row_key);
