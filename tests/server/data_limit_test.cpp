@@ -17,6 +17,9 @@ class DataLimitTest : public testing::Test {
     return Look(maxmemory, data);
   }
 
+  uint64_t ForJournals() const { return limit_.bytes_for_journals() >> 20; }
+
+  static constexpr uint64_t kNone = UINT64_MAX >> 20;
   uint64_t file_mb_ = 0;
 
  private:
@@ -53,8 +56,30 @@ TEST_F(DataLimitTest, StaysForAWhileAfterItWasLowered) {
 
 TEST_F(DataLimitTest, RisesAndEndsAtOnce) {
   EXPECT_EQ(Look(100, 100), 100u);
+  EXPECT_EQ(ForJournals(), 100u);
   EXPECT_EQ(Look(1000, 100), 1000u);
+  EXPECT_EQ(ForJournals(), 1000u);
   EXPECT_EQ(Look(0, 100), 0u);
+  EXPECT_EQ(ForJournals(), kNone);
+}
+
+TEST_F(DataLimitTest, JournalsShrinkAfterTheEvictions) {
+  file_mb_ = 400;
+  for (const uint64_t counted : {0U, 200U}) Look(20, counted);
+  EXPECT_EQ(ForJournals(), kNone);
+  EXPECT_EQ(LookLater(20, 100), 400u);
+  EXPECT_EQ(ForJournals(), kNone);
+  for (const uint64_t expected : {200U, 100U, 50U, 25U, 20U}) {
+    LookLater(20, 20);
+    EXPECT_EQ(ForJournals(), expected);
+  }
+}
+
+TEST_F(DataLimitTest, JournalsShrinkIfNothingCanBeEvicted) {
+  Look(100, 300);
+  EXPECT_EQ(ForJournals(), kNone);
+  EXPECT_EQ(LookLater(100, 299), 256u);
+  EXPECT_EQ(ForJournals(), 256u);
 }
 
 }  // namespace

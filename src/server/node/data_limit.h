@@ -23,10 +23,15 @@ class DataLimit {
 
   /// 0: there is no limit.
   uint64_t bytes() const { return bytes_; }
+  /// The same for the journals, but UINT64_MAX without a limit. It falls only after the flood. Shorter
+  /// journals would write the very rows to their tables that are about to be evicted.
+  uint64_t bytes_for_journals() const { return bytes_for_journals_; }
 
  private:
   const std::function<uint64_t()> measure_files_;
   uint64_t bytes_ = 0;
+  uint64_t bytes_for_journals_ = UINT64_MAX;
+  uint64_t peak_excess_ = 0;  ///< since the last halving
   uint64_t next_halving_us_ = 0;
 };
 

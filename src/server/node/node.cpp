@@ -260,7 +260,7 @@ bool Node::LacksRoom() const {
 void Node::LimitFiles(const Config& config) {
   data_limit_.Look(shared_.eviction.SettingsOf(config).bytes_max, shared_.fill.bytes,
                    shared_.first_loop().MonotonicUs());
-  shared_.data_limit = data_limit_.bytes();
+  shared_.data_limit = data_limit_.bytes_for_journals();
   shared_.machine->disk().SetDataLimit(data_limit_.bytes());
 }
 

@@ -47,8 +47,8 @@ struct NodeShared {
   std::atomic<uint64_t> computed_us = 0;
   /// For all loops together; see NodeAccess::LimitCaches.
   std::atomic<uint64_t> row_cache_limit = UINT64_MAX;
-  /// See DataLimit.
-  std::atomic<uint64_t> data_limit = 0;
+  /// See DataLimit::bytes_for_journals.
+  std::atomic<uint64_t> data_limit = UINT64_MAX;
   /// Whether the current hang has been logged.
   std::atomic<bool> hang_is_told = false;
   /// Makes the node start a new incarnation. Thread-safe.

@@ -96,7 +96,7 @@ storage::ResidentLimits ResidentLimitsOf(const Config& config, size_t count,
 }
 
 size_t JournalCapOf(uint64_t data_limit, size_t count) {
-  return data_limit == 0 ? SIZE_MAX : data_limit / 10 / count;
+  return data_limit / 10 / count;
 }
 
 runtime::LinkSecurity LinkSecurityOf(const Config& config) {

@@ -26,7 +26,7 @@ replication::ShardOptions ShardOptionsOf(const Config& config, size_t index, siz
                                          replication::ShardOptions options);
 storage::ResidentLimits ResidentLimitsOf(const Config& config, size_t count,
                                          const std::optional<storage::DiskSpace>& disk);
-/// How long a loop's journal may be. data_limit: see DataLimit.
+/// How long a loop's journal may be. data_limit: see DataLimit::bytes_for_journals.
 size_t JournalCapOf(uint64_t data_limit, size_t count);
 runtime::LinkSecurity LinkSecurityOf(const Config& config);
 runtime::PeerTransportOptions LinkOptionsOf(const Config& config, size_t index, size_t count,
