@@ -1,7 +1,6 @@
 #include "storage/staged_changes.h"
 
 #include <algorithm>
-#include <deque>
 #include <utility>
 
 #include "orrery/base/marks.h"
@@ -18,6 +17,17 @@ namespace {
 constexpr size_t kBytesPerChange = 128;
 
 }  // namespace
+
+// A scope removes only what our clock covers, and the store has all of that.
+bool IsOfTemporaryKey(const causality::ScopeRemoval& scope, const RowObserver& observer, SlotId slot,
+                      const RowStore& store) {
+  if (!scope.is_whole() || scope.prefix.empty() || KeyPrefixSize(scope.prefix) != scope.prefix.size())
+    return false;
+  if (ORRERY_MUTATION("temporary-keys-leave-a-scope")) return false;
+  const auto stored = observer.RowsOfWalk(slot, scope.prefix, {}, store);
+  return stored.ok() && *stored &&
+         ((*stored)->rows == 0 || ORRERY_MUTATION("stored-keys-count-as-temporary"));
+}
 
 // A pending batch on top of another store. It is never committed.
 class StagedChanges::Overlay final : public BufferedRowStore {
@@ -40,43 +50,36 @@ class StagedChanges::Overlay final : public BufferedRowStore {
     BufferedRowStore::DeletePrefix(table, prefix, end);
   }
 
-  // A script may have put a million keys there, and each of these changes is undone.
-  void DeletePrefixInSlices(Table table, std::string_view prefix, const std::function<void()>& pause) {
-    while (const PendingChange* const end = EndOfSlice(table, prefix)) {
-      DeletePrefix(table, prefix, end->key);
-      pause();
+  // Takes back the changes with this prefix, except those with a note. A script may have made a million.
+  void RetractUnder(Table table, std::string_view prefix, const std::function<void()>& pause) {
+    constexpr size_t kChangesAtOnce = 2048;
+    size_t count = 0;
+    for (auto walk = pending().InOrder(table).From(prefix);
+         walk.change() != nullptr && walk.change()->key.starts_with(prefix);) {
+      const PendingChange& change = *walk.change();
+      walk.Next();
+      if (change.note == 0) Retract(change);
+      if (++count % kChangesAtOnce == 0 && !ORRERY_MUTATION("staged-rows-undone-in-one-step")) pause();
     }
-    DeletePrefix(table, prefix, {});
   }
 
   const PendingChange* FindRow(std::string_view stored_key) {
     return pending().Find(Table::kRows, stored_key, HashRow(Table::kRows, stored_key));
   }
 
-  // Entries that came and went would take memory, and each walk would have to pass them. A removal may leave
-  // a million, so later calls take the rest. REQUIRES: no cursor is open.
+  // Entries that came and went would take memory, and each walk would have to pass them. REQUIRES: no cursor
+  // is open.
   void ForgetPassed() {
-    constexpr size_t kEntriesAtOnce = 256;
-    for (size_t count = 0; count < kEntriesAtOnce && !passed_.empty(); ++count, passed_.pop_back())
+    for (; !passed_.empty(); passed_.pop_back())
       RetractIfNeedless(passed_.back().first, passed_.back().second);
   }
 
   void SyncSoon(std::function<void(Status)> done) override { done(NeverCommitted()); }
   bool is_overlay() const override { return true; }
+  const RowStore& base() const { return base_; }
 
  private:
   static Status NeverCommitted() { return Status::Invalid("an overlay is never committed"); }
-
-  // Null if the rest fits into one slice.
-  const PendingChange* EndOfSlice(Table table, std::string_view prefix) const {
-    constexpr size_t kChangesAtOnce = 4096;
-    if (ORRERY_MUTATION("staged-rows-undone-in-one-step")) return nullptr;
-    auto walk = pending().InOrder(table).From(prefix);
-    for (size_t count = 0; walk.change() != nullptr && walk.change()->key.starts_with(prefix); walk.Next()) {
-      if (count++ == kChangesAtOnce) return walk.change();
-    }
-    return nullptr;
-  }
 
   Result<std::optional<std::string_view>> ReadCommitted(Table table, std::string_view key,
                                                         uint64_t /*hash*/) const override {
@@ -92,7 +95,7 @@ class StagedChanges::Overlay final : public BufferedRowStore {
   Status Write(const PendingBatch& /*batch*/, Durability /*durability*/) override { return NeverCommitted(); }
 
   const RowStore& base_;
-  std::deque<std::pair<Table, std::string>> passed_;
+  std::vector<std::pair<Table, std::string>> passed_;
 };
 
 StagedChanges::StagedChanges(const RowStore& store, RowObserver* observer, SlotId slot,
@@ -162,6 +165,10 @@ Status StagedChanges::RemoveScope(causality::ScopeRemoval scope, const std::func
     pause();
   };
   if (Status s = VisitChanged(scope, uncount, after_row); !s.ok()) return s;
+  if (IsOfTemporaryKey(scope, observer_, slot_, view_->base())) {
+    RetractAllUnder(scope.prefix, pause);
+    return Status::Ok();
+  }
   if (Status s = scope.end.empty() ? RemoveWithoutEnd(scope, pause) : RemoveUpToEnd(scope, pause); !s.ok())
     return s;
   scopes_.Add(std::move(scope));
@@ -194,10 +201,16 @@ Status StagedChanges::RemoveAllUnder(std::string_view prefix, const std::functio
     const auto removed = observer_.OnElementsRemoved(slot_, one_type->key_prefix, one_type->tag, view_.get());
     if (!removed.ok()) return removed.status();
   }
+  RetractAllUnder(prefix, pause);
+  for (const Table table : {Table::kRows, Table::kIndex})
+    view_->DeletePrefix(table, WithSlot(slot_, prefix), {});
+  return Status::Ok();
+}
+
+void StagedChanges::RetractAllUnder(std::string_view prefix, const std::function<void()>& pause) {
   if (!ORRERY_MUTATION("staged-entries-outlive-their-key")) CloseDerivedEntries();
   for (const Table table : {Table::kRows, Table::kIndex})
-    view_->DeletePrefixInSlices(table, WithSlot(slot_, prefix), pause);
-  return Status::Ok();
+    view_->RetractUnder(table, WithSlot(slot_, prefix), pause);
 }
 
 // For the chunks of one sibling. The summary has no totals for them.
@@ -206,7 +219,10 @@ Status StagedChanges::RemoveOneByOne(std::string_view prefix, const std::functio
   const std::string stored_prefix = WithSlot(slot_, prefix);
   std::string key;
   for (size_t rows = 1; true; ++rows) {
-    if (rows % kRowsAtOnce == 0) pause();
+    if (rows % kRowsAtOnce == 0) {
+      view_->ForgetPassed();
+      pause();
+    }
     StoredRow before;
     auto cursor = view_->Scan(Table::kRows, stored_prefix, key);
     if (!cursor->Valid()) return cursor->status();
@@ -226,6 +242,7 @@ Status StagedChanges::RemoveUpToEnd(causality::ScopeRemoval scope, const std::fu
     observer_.BeginEvent();
     Status status = RemoveRange(slot_, range, view_.get(), observe);
     observer_.EndEvent(view_.get());
+    view_->ForgetPassed();
     return status;
   };
   for (; scope.rows > kRowsAtOnce; scope.rows -= kRowsAtOnce, pause()) {

@@ -15,6 +15,11 @@
 
 namespace orrery::storage {
 
+/// Whether the scope removes a whole key that the store lacks. The event then needs no such scope. A script
+/// may use a million temporary keys, and their scopes would all stay in memory.
+bool IsOfTemporaryKey(const causality::ScopeRemoval& scope, const RowObserver& observer, SlotId slot,
+                      const RowStore& store);
+
 /// The changes of the earlier commands of a Transaction, as a view of the store in which they are applied,
 /// Table::kIndex included. The real store does not change. In the end, the view's rows become one event.
 class StagedChanges {
@@ -57,6 +62,7 @@ class StagedChanges {
                 const causality::Row& after);
   void KeepSparedPasts(const causality::ScopeRemoval& scope);
   Status RemoveAllUnder(std::string_view prefix, const std::function<void()>& pause);
+  void RetractAllUnder(std::string_view prefix, const std::function<void()>& pause);
   Status RemoveOneByOne(std::string_view prefix, const std::function<void()>& pause);
   Status RemoveWithoutEnd(const causality::ScopeRemoval& scope, const std::function<void()>& pause);
   Status RemoveUpToEnd(causality::ScopeRemoval scope, const std::function<void()>& pause);

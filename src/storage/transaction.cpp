@@ -219,8 +219,14 @@ void Transaction::Stage() {
   ForgetTouched();
 }
 
+void Transaction::AddKeyEvent(KeyEvent event) {
+  // The vector may have twice the room that it needs.
+  if (!ORRERY_MUTATION("notifications-are-free")) key_event_bytes_ += 2 * sizeof(event) + event.key.size();
+  key_events_.push_back(std::move(event));
+}
+
 size_t Transaction::ChangedBytes() const {
-  size_t bytes = staged_ ? staged_->bytes() : 0;
+  size_t bytes = key_event_bytes_ + (staged_ ? staged_->bytes() : 0);
   for (OwnRowCursor own = OwnRows(); own.Valid(); own.Next()) {
     if (own.touched().differs) bytes += StagedChanges::BytesOf(own.key(), own.touched().now);
     MayTakeBreak();
@@ -237,6 +243,7 @@ Deck* Transaction::DeckOf(std::string_view prefix) {
 void Transaction::Discard() {
   deck_.reset();
   key_events_.clear();
+  key_event_bytes_ = 0;
   store_ = &stored_;
   staged_.reset();
   for (; !scopes_.empty(); MayTakeBreak()) scopes_.TakeFirst();

@@ -5,8 +5,6 @@
 
 #include "orrery/base/feature_level.h"
 #include "orrery/base/marks.h"
-#include "orrery/base/packed_strings.h"
-#include "orrery/storage/row_observer.h"
 #include "orrery/storage/transaction.h"
 #include "storage/rows/shelf.h"
 
@@ -182,30 +180,6 @@ void Transaction::Clear(std::string_view row_key) {
 
 void Transaction::RemoveScope(std::string_view prefix) {
   AddScope({std::string(prefix), *context_.clock});
-}
-
-void Transaction::RemoveKey(std::string_view key_prefix) {
-  if (!TryTakeBack(key_prefix)) RemoveScope(key_prefix);
-}
-
-// A scope removes only what our clock covers, and we have all of that. So it is needless without stored rows.
-bool Transaction::TryTakeBack(std::string_view key_prefix) {
-  constexpr size_t kRowsMax = 64, kBytesMax = size_t{64} << 10;
-  if (!has_changes_ || context_.observer == nullptr || !AttachedUnder(key_prefix).empty()) return false;
-  const auto stored = context_.observer->RowsOfWalk(context_.slot, key_prefix, {}, stored_);
-  if (!stored.ok() || !*stored || (*stored)->rows > 0) return false;
-  if (ORRERY_MUTATION("temporary-keys-leave-a-scope")) return false;
-  PackedStrings row_keys;
-  size_t bytes = 0;
-  const auto is_small = [&] { return row_keys.size() <= kRowsMax && bytes <= kBytesMax; };
-  Scan(key_prefix, {}, [&](std::string_view row_key, const Row& row) {
-    row_keys.Append(row_key);
-    bytes += row_key.size() + row.PayloadBytes();
-    return is_small();
-  });
-  if (!is_small()) return false;
-  for (size_t i = 0; i < row_keys.size(); ++i) Clear(row_keys[i]);
-  return true;
 }
 
 void Transaction::RemoveUpTo(std::string_view prefix, std::string end, uint64_t shown) {

@@ -31,7 +31,12 @@ void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* row
     return;
   }
   event->scopes.reserve(scopes_.size());
-  for (; !scopes_.empty(); MayTakeBreak()) event->scopes.push_back(scopes_.TakeFirst());
+  const bool may_have_temporary_keys = command_index_ > 1 && context_.observer != nullptr;
+  for (; !scopes_.empty(); MayTakeBreak()) {
+    causality::ScopeRemoval scope = scopes_.TakeFirst();
+    if (!may_have_temporary_keys || !IsOfTemporaryKey(scope, *context_.observer, context_.slot, stored_))
+      event->scopes.push_back(std::move(scope));
+  }
   const size_t batch_size = sink != nullptr ? sink->batch_size() : SIZE_MAX;
   const size_t count_max = std::min(touched_.size() + (shelf_ ? shelf_->size() : 0), batch_size);
   event->changes.reserve(count_max);

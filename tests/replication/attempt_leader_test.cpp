@@ -104,6 +104,23 @@ TEST_F(AttemptLeaderTest, AllSlotsHearAtOnceThatWaitersAreRefused) {
   EXPECT_EQ(keepers_.renewals, 2000u);
 }
 
+// A read of a missing key may make a notification, which counts like a change.
+TEST_F(AttemptLeaderTest, SlotWithOnlyNotificationsNeedsNoRoomAndIsNoAnchor) {
+  leader_ = std::make_shared<AttemptLeader>(
+      AttemptLeader::Options{.id = {}, .session = {}, .bytes_max = 1000, .room_bytes = 10}, &keepers_,
+      &parts_, nullptr);
+  Request read({}, 0), write({}, 1);
+  read.args.Append("GET");
+  write.args.Append("SET");
+  write.traits.writes = true;
+  leader_->Submit(std::move(read), [](const Response&) {});
+  Deliver(std::move(keepers_.unanswered.back()),
+          {Outcome::kReply, EncodeStepReply({.token = 1, .changed_bytes = 100})});
+  leader_->SubmitLast([&] { leader_->Submit(std::move(write), [](const Response&) {}); });
+  ASSERT_EQ(keepers_.unanswered.size(), 2u);
+  EXPECT_EQ(keepers_.unanswered.back()->request.step->kind, Step::Kind::kRun);
+}
+
 TEST_F(AttemptLeaderTest, ReleaseThatFollowedItsStepIsSentOnce) {
   EXPECT_EQ(RequestsAfterReplies({.token = 1}, /*is_release_answered_first=*/false), 0u);
 }

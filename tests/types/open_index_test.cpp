@@ -123,6 +123,19 @@ TEST_F(OpenIndexTypeTest, StagedKeyIsDeletedAndMadeAgain) {
   EndTurn();
 }
 
+TEST_F(OpenIndexTypeTest, StagedKeyIsFlushedAndMadeAgain) {
+  AddMember("z", 1);
+  RunOnBoth([](Transaction& transaction) {
+    ZsetKey(&transaction, 0, "z").Set("2", 2);
+    transaction.NextCommand();
+    transaction.RemoveScope(storage::DbPrefix(0));
+    ZsetKey(&transaction, 0, "z").Set("3", 3);
+    transaction.NextCommand();
+    return std::to_string(ZsetKey(&transaction, 0, "z").Count());
+  });
+  EndTurn();
+}
+
 TEST_F(OpenIndexTypeTest, DiscardedChangesLeaveNothingOpen) {
   AddMember("z", 1);
   RunOnBoth([](Transaction& transaction) {

@@ -9,6 +9,7 @@
 #include "orrery/types/collection_key.h"
 #include "orrery/types/derived_index.h"
 #include "orrery/types/element.h"
+#include "orrery/types/stream_type.h"
 #include "orrery/types/string_type.h"
 #include "orrery/types/zset_type.h"
 #include "storage/batch/buffered_row_store.h"
@@ -236,6 +237,65 @@ TEST_F(StagingTypeTest, TemporaryKeysLeaveNothing) {
     EXPECT_LT(view.pending().capacity(), kKeys / 4);
   });
   EXPECT_EQ(staged_.Dump(storage::Table::kRows), "");
+}
+
+TEST_F(StagingTypeTest, LargeTemporaryKeyLeavesNoScope) {
+  for (const bool stages : {false, true}) {
+    const auto event = staged_.Run([stages](Transaction& transaction) {
+      transaction.NextCommand();
+      for (int i = 0; i < (stages ? 1000 : 1); ++i)
+        Hash(transaction).Put(std::to_string(i), std::string(100'000, 'v'));
+      transaction.NextCommand();
+      Hash(transaction).Remove();
+      StringKey(&transaction, 0, "result").Set("v", {});
+    });
+    ASSERT_TRUE(event);
+    EXPECT_TRUE(event->scopes.empty());
+    EXPECT_EQ(event->changes.size(), 1U);
+  }
+}
+
+// A key that the store has keeps its scope, and the transaction then takes its own rows back in the same way.
+TEST_F(StagingTypeTest, RowsOfAStoredKeyThatIsRemovedLeaveNothing) {
+  constexpr size_t kFields = 1000;
+  staged_.Run([](Transaction& transaction) { Hash(transaction).Put("old", "v"); });
+  staged_.Run([](Transaction& transaction) {
+    for (size_t i = 0; i < kFields; ++i) Hash(transaction).Put(std::to_string(i), "v");
+    Stage(transaction);
+    Hash(transaction).Remove();
+    Stage(transaction);
+    const auto& view = dynamic_cast<const storage::BufferedRowStore&>(transaction.store_before());
+    size_t changes = 0;
+    view.pending().ForEachChange([&changes](const auto& /*change*/) { ++changes; });
+    EXPECT_LT(changes, 10U);
+  });
+  EXPECT_EQ(staged_.Dump(storage::Table::kRows), "");
+}
+
+TEST_F(StagingTypeTest, TrimmedRowsLeaveNothing) {
+  constexpr size_t kEntries = 2000;
+  staged_.Run([](Transaction& transaction) {
+    StreamKey(&transaction, 0, "key").Create();
+    for (size_t i = 1; i <= kEntries; ++i) {
+      StreamKey(&transaction, 0, "key").Append(i, 0, "fields");
+      if (i % 200 == 0) StreamKey(&transaction, 0, "key").Trim({.keep = 100, .min_id = {}});
+      Stage(transaction);
+    }
+    const auto& view = dynamic_cast<const storage::BufferedRowStore&>(transaction.store_before());
+    EXPECT_LT(view.pending().capacity(), kEntries / 4);
+  });
+}
+
+TEST_F(StagingTypeTest, NotificationsCountLikeChanges) {
+  staged_.set_wanted_key_events(static_cast<storage::KeyEventClasses>(storage::KeyEventClass::kKeyMiss));
+  staged_.Run([](Transaction& transaction) {
+    const std::string key(1000, 'k');
+    for (int i = 0; i < 100; ++i)
+      transaction.NoteKeyEvent(storage::KeyEventClass::kKeyMiss, "keymiss", 0, key);
+    EXPECT_GT(transaction.ChangedBytes(), 100 * key.size());
+    transaction.Discard();
+    EXPECT_EQ(transaction.ChangedBytes(), 0U);
+  });
 }
 
 TEST_F(StagingTypeTest, DeadlinesAreListedOnlyAtTheCommit) {

@@ -303,11 +303,8 @@ class Transaction {
   /// Removes all rows whose key begins with prefix, with a single scope. Also drops what this command
   /// has added there.
   void RemoveScope(std::string_view prefix);
-  /// The same for all rows of a key. If this transaction has made the key, and it is small, it just takes the
-  /// rows back. A script may use a million temporary keys, and their scopes would all stay in memory.
-  void RemoveKey(std::string_view key_prefix);
-  /// Like RemoveScope, for the rows before `end`, which begins with prefix. `shown`: how many of them
-  /// ScanShown finds. REQUIRES: the rows are elements of one key, whose type has no CountedIndex.
+  /// The same for the rows before `end`, which begins with prefix. `shown`: how many of them ScanShown finds.
+  /// REQUIRES: the rows are elements of one key, whose type has no CountedIndex.
   void RemoveUpTo(std::string_view prefix, std::string end, uint64_t shown);
   /// The same for all rows but these, whose keys are given without the prefix. References to rows become
   /// invalid. REQUIRES: the prefix is that of all elements of one key. There is an observer, and no attached
@@ -320,7 +317,7 @@ class Transaction {
   [[nodiscard]] bool Attach(const EncodedRows& rows);
 
   bool changed() const { return !scopes_.empty() || has_changes_; }
-  /// Roughly the memory that the changes take.
+  /// Roughly the memory that the changes and key events take.
   size_t ChangedBytes() const;
   const Status& status() const { return status_; }
   /// Whether a command has changed too much, which also sets status(). Whatever changes many rows must then
@@ -335,7 +332,7 @@ class Transaction {
   bool Wants(KeyEventClass kind) const { return Includes(context_.wanted_key_events, kind); }
   /// Records a keyspace notification, if its class is wanted. name: a static string.
   void NoteKeyEvent(KeyEventClass kind, std::string_view name, uint8_t db, std::string_view key) {
-    if (Wants(kind)) key_events_.push_back({db, name, std::string(key)});
+    if (Wants(kind)) AddKeyEvent({db, name, std::string(key)});
   }
   /// The key events of all commands so far, in order. TakeEvent leaves them in place.
   std::vector<KeyEvent>& key_events() { return key_events_; }
@@ -393,7 +390,6 @@ class Transaction {
   TouchedRow* Find(std::string_view row_key, IfAbsent if_absent);
   static const causality::Row& Lend(TouchedRow* touched);
   TouchedRow& Load(std::string_view row_key) { return *Find(row_key, IfAbsent::kTouch); }
-  bool TryTakeBack(std::string_view key_prefix);
   void AddScope(causality::ScopeRemoval scope);
   std::optional<std::string_view> FindAttached(std::string_view row_key) const;
   std::span<const EncodedRows::KeyAndRow> AttachedUnder(std::string_view prefix) const;
@@ -408,6 +404,7 @@ class Transaction {
   void NoteChangeInDeck(std::string_view row_key);
   void CountChange(std::string_view row_key, size_t payload_bytes);
   void CheckSize();
+  void AddKeyEvent(KeyEvent event);
   void NoteCollection(std::string_view row_key);
   bool SlowsDownReads() const;
   void Stage();
@@ -440,6 +437,7 @@ class Transaction {
   bool expiry_is_suspended_ = false;
   uint64_t expired_keys_ = 0;
   std::vector<KeyEvent> key_events_;
+  size_t key_event_bytes_ = 0;
   Status status_;
 };
 

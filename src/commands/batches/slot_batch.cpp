@@ -144,7 +144,8 @@ class SlotBatch {
   bool RunCall(const ScriptSession& script) {
     if (Dispatcher::SoleSlot(script.spec(), script.args()) != command_.slot) return TryPublish(script);
     RunCommand(script.db(), script.resp(), script.args(), script.shared_args());
-    return (script.spec().flags & kReadonly) != 0 || !HasChangedTooMuch();
+    const bool may_have_grown = (script.spec().flags & kReadonly) == 0 || !transaction_.key_events().empty();
+    return !may_have_grown || !HasChangedTooMuch();
   }
 
   bool HasChangedTooMuch() const { return transaction_.ChangedBytes() > kChangedBytesMax; }

@@ -77,13 +77,15 @@ std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response&& response)
     held.token = reply->token;
     if (phase_ == Phase::kRunning)
       written_bytes_ += reply->changed_bytes - std::exchange(held.bytes, reply->changed_bytes);
-    held.changed = held.changed || reply->verdict == StepReply::Verdict::kChanged;
+    if (reply->verdict == StepReply::Verdict::kChanged) held.changed = has_changes_ = true;
     largest_message_bytes_ = std::max(largest_message_bytes_, reply->body.size() + reply->part.size());
     if (!reply->part.empty()) {
       if (!held.pending_part) held.pending_part.emplace(&pending_, IdOfPart(reply->part));
       held.part = std::move(reply->part);
     }
-    if (written_bytes_ <= std::min(options_.bytes_max, options_.room_bytes)) return reply;
+    // The bytes of a reader are notifications, which need no room on the disk.
+    if (written_bytes_ <= options_.bytes_max && (written_bytes_ <= options_.room_bytes || !has_changes_))
+      return reply;
     ReleaseAndEnd({written_bytes_ > options_.bytes_max ? TransactionTooLarge(options_.bytes_max)
                                                        : NoRoomFor(options_.room_bytes)});
     return std::nullopt;
@@ -119,7 +121,7 @@ void AttemptLeader::Route(PendingPtr command) {
 // The first slot to be written stays unprepared, because it will probably be the anchor.
 void AttemptLeader::SubmitLast(const std::function<void()>& submit) {
   constexpr size_t kUsualRequests = 16;
-  const Held* first_written = written_bytes_ > 0 ? &held_.at(ChooseAnchor()) : nullptr;
+  const Held* first_written = has_changes_ ? &held_.at(ChooseAnchor()) : nullptr;
   takes_guesses_ = false;  // nothing follows that could start sooner
   last_.emplace().reserve(kUsualRequests);
   submit();
@@ -222,8 +224,7 @@ void AttemptLeader::RollBack(std::string reply) {
 
 void AttemptLeader::Commit(std::string reply) {
   if (WaitsForProof(&AttemptLeader::Commit, &reply)) return;
-  const auto is_changed = [](const auto& entry) { return entry.second.changed; };
-  if (std::none_of(held_.begin(), held_.end(), is_changed)) return RollBack(std::move(reply));
+  if (!has_changes_) return RollBack(std::move(reply));
   phase_ = Phase::kPreparing;
   reply_ = std::move(reply);
   anchor_ = ChooseAnchor();

@@ -170,7 +170,8 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   std::map<SlotId, Held> held_;
   uint64_t requests_ = 0;
   bool has_progressed_ = false;
-  size_t written_bytes_ = 0;
+  bool has_changes_ = false;
+  size_t written_bytes_ = 0;  ///< with the notifications
   size_t largest_message_bytes_ = 0;
   std::string waiter_error_;
   std::optional<std::vector<Submitted>> last_;  ///< set during SubmitLast

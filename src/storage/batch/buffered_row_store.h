@@ -43,6 +43,8 @@ class BufferedRowStore : public RowStore {
   /// Takes back the pending deletion of this key, if it has nothing to delete and no note. REQUIRES: no
   /// cursor is open.
   void RetractIfNeedless(Table table, std::string_view key);
+  /// Takes back any pending change.
+  void Retract(const PendingChange& change) { pending_.Retract(change.table, change.key, change.hash); }
 
   /// Puts the store into the failed state, like a failed Commit. The first cause is kept.
   void Fail(const Status& cause);

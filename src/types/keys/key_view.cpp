@@ -237,7 +237,7 @@ bool KeyView::HidesOtherRows() const {
 void KeyView::Remove() {
   NoteIfExpired();
   if (HasCollectionRows()) {
-    transaction_->RemoveKey(key_prefix());
+    transaction_->RemoveScope(key_prefix());
   } else {
     transaction_->Clear(row_key());
   }
