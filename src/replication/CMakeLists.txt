@@ -8,6 +8,7 @@ orrery_module(replication
     protocol/message_bodies_commands.cpp protocol/message_bodies_hints.cpp protocol/message_bodies_merge.cpp
     protocol/message_bodies_ownership.cpp protocol/message_bodies_survey.cpp protocol/messages.cpp protocol/outbox.cpp
     protocol/event_pacer.cpp protocol/record_format.cpp protocol/request.cpp protocol/slow_lane.cpp protocol/step.cpp
+    protocol/hold_stamp.cpp
     replica/backlog.cpp replica/backlog_ring.cpp replica/index_ahead.cpp
     replica/readable_rows.cpp replica/slot_damage.cpp replica/slot_journal.cpp
     replica/slot_replica.cpp replica/slot_slices.cpp replica/slot_table.cpp replica/slot_trimming.cpp

@@ -179,6 +179,7 @@ Options DrawOptions(uint64_t seed) {
   if (seed % 17 < 8) shard.unread_events_max = 1 + seed % 17;
   if (seed % 7 == 3) shard.rest_us_min = 200;
   if (seed % 3 != 0) shard.calls_per_bundled_step = 1;
+  if (seed % 5 < 3) shard.calls_before_stamp = 1;
   if (seed % 11 < 5) shard.wide_slots_min = 2;
   if (seed % 13 < 6) shard.contenders_at_once = 1;
   // Without a limit, the nodes only count their bytes.

@@ -16,6 +16,7 @@ inline constexpr uint32_t kExportLevel = 2;
 inline constexpr uint32_t kFieldExpiryLevel = 2;
 inline constexpr uint32_t kFlushOrderLevel = 3;  ///< surveys report running flushes
 inline constexpr uint32_t kFollowingLevel = 2;
+inline constexpr uint32_t kHoldStampLevel = 3;  ///< a step without a command returns the HoldStamp
 inline constexpr uint32_t kHomeReadsLevel = 3;  ///< ReadAskMessage
 inline constexpr uint32_t kLookupsLevel = 3;    ///< orrery.members, .sources, .sortpage and .count
 inline constexpr uint32_t kMessagingLevel = 2;

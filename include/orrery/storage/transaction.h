@@ -38,6 +38,8 @@ inline constexpr uint16_t kUsualDeepTrimMin = 128;
 inline constexpr uint16_t kUsualUnshelvedRows = 128;
 /// The message of the refusal in Transaction::status, if it is_overfull.
 inline constexpr char kOverfull[] = "too many changes";
+/// The same if a guess would reveal cells that differ at the coordinator. See Context::has_made_up_dot.
+inline constexpr char kMadeUpDot[] = "a guess lacks the coordinator's cells";
 
 /// Decides which increments of this node may be folded into a later one (docs/internals/data-model.md). Owned
 /// by the coordinator.
@@ -114,6 +116,8 @@ class Transaction {
     WriteWitness* write_witness = nullptr;    ///< optional
     /// We are the slot's only home, and no other node is getting its rows. No removal can be concurrent.
     bool is_only_copy = false;
+    /// The command is a guess, and its new cells differ from those that the coordinator makes.
+    bool has_made_up_dot = false;
     /// False saves work that only changes need, and makes changes slower.
     bool expects_changes = true;
     /// A trim that removes fewer elements always names them.

@@ -24,8 +24,8 @@ class RowsReply {
   explicit RowsReply(CommandContext& context) : context_(context), start_(context.reply.Position()) {}
 
   void Add(std::string_view row_key, const causality::Row& row) {
-    if (context_.request.is_guess && HasOwnCell(row) && !ORRERY_MUTATION("own-cells-guessed"))
-      return context_.transaction.Fail(Status::Unavailable("a guess lacks the coordinator's dot"));
+    if (context_.request.is_guess && MayDifferAtCoordinator(row) && !ORRERY_MUTATION("own-cells-guessed"))
+      return context_.transaction.Fail(Status::Unavailable(storage::kMadeUpDot));
     context_.reply.BulkString(row_key);
     causality::EncodeRow(row, &encoded_);
     context_.reply.BulkString(encoded_);
@@ -54,9 +54,13 @@ class RowsReply {
   void End() { context_.reply.InsertArray(start_, 2 * rows_, BreaksInPieces(context_)); }
 
  private:
-  bool HasOwnCell(const causality::Row& row) const {
-    const causality::Dot& own = context_.transaction.context().dot;
-    return std::ranges::contains(row.cells, own, &causality::Cell::dot);
+  // Only the coordinator knows which increments it may fold.
+  bool MayDifferAtCoordinator(const causality::Row& row) const {
+    const storage::Transaction::Context& guess = context_.transaction.context();
+    if (!std::ranges::contains(row.cells, guess.dot, &causality::Cell::dot)) return false;
+    const auto increments =
+        std::ranges::count(row.cells, causality::CellKind::kIncrement, &causality::Cell::kind);
+    return guess.has_made_up_dot || increments > 1;
   }
 
   CommandContext& context_;

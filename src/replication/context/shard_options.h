@@ -36,6 +36,9 @@ struct ShardOptions {
   /// The bundles of a script grow by one step for this many calls. A short script thus takes its slots at
   /// once.
   size_t calls_per_bundled_step = 32;
+  /// A script asks for the HoldStamp after this many calls in a slot, even if no guess has needed it yet.
+  /// The guesses then run the slot's writes again, which does not pay for a short script.
+  size_t calls_before_stamp = 128;
   size_t guess_rows_max = 8192;     ///< a command that reads more gets no guess
   size_t home_read_rows_max = 256;  ///< a read of more is forwarded; 0: all are
   /// The two limits of LoadControl. A transaction is *wide* if it has at least wide_slots_min slots.

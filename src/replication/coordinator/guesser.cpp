@@ -12,8 +12,9 @@ namespace {
 // Enough for a million small changes. Without its shadow, a script takes ten times as long for each call.
 constexpr size_t kAllShadowsBytesMax = size_t{256} << 20;
 constexpr size_t kKeptWritesBytesMax = size_t{16} << 20;
+// With larger shadows, none keeps its writes for a stamp. A script on thousands of slots would never get one.
+constexpr size_t kStampAwaitingBytesMax = size_t{8} << 20;
 constexpr size_t kGuessesPerTurn = 64;
-constexpr size_t kLateWritesPerGuess = 64;
 constexpr int kSilentTicksMax = 3;
 
 bool IsHeld(const Request& request) {
@@ -101,7 +102,8 @@ StepReply Guesser::Guess(Request&& request) {
   StepReply reply;
   Progress progress = CatchUp(request, shadow);
   if (progress == Progress::kDone) progress = RunIn(shadow, request, &reply.body);
-  if (progress == Progress::kDone && IsHeld(request)) {
+  if (progress == Progress::kDone && IsHeld(request) &&
+      (!shadow->awaits_stamp() || shadow_bytes_ > kStampAwaitingBytesMax)) {
     shadow->DropWrites();
   } else if (request.traits.writes) {
     shadow->KeepWrite(std::move(request), /*has_run=*/progress == Progress::kDone);
@@ -110,6 +112,8 @@ StepReply Guesser::Guess(Request&& request) {
     Forget(slot);
     return {StepReply::Verdict::kLost};
   }
+  if (shadow->is_stuck_without_stamp)
+    return {.verdict = StepReply::Verdict::kYield, .body = std::string(kStampNeeded)};
   if (progress != Progress::kDone || reply.body.size() > kBytesMax || LimitOfTooLargeReply(reply.body))
     return {StepReply::Verdict::kYield};
   ORRERY_MARK("reply of a step guessed");
@@ -122,16 +126,19 @@ StepReply Guesser::Guess(Request&& request) {
 Guesser::Progress Guesser::CatchUp(const Request& request, Shadow* shadow) {
   const SlotReplica& replica = context_.slots->At(request.slot);
   if (replica.is_aside() || replica.is_unfinished()) return Progress::kSkipped;
-  if (!shadow->changes || shadow->clock != replica.clock()) {
+  const HoldStamp* stamp = request.step->stamp.get();
+  if (stamp != nullptr && (!stamp->Follows(replica.clock()) || ORRERY_MUTATION("stamps-ignored")))
+    stamp = nullptr;
+  if (!shadow->changes || shadow->clock != replica.clock() || (stamp != nullptr && shadow->awaits_stamp())) {
     if (!shadow->has_all_writes) return Progress::kShadowLost;
     // Others change the slot, so a guess would probably be wrong until it is held.
     if (request.step->sequence > 0 && !IsHeld(request)) return Progress::kSkipped;
-    Begin(request.slot, shadow);
+    Begin(request.slot, stamp, shadow);
   }
-  for (size_t count = 0; shadow->writes_run < shadow->writes.size(); ++count, ++shadow->writes_run) {
+  if (shadow->is_stuck_without_stamp) return Progress::kSkipped;
+  for (; shadow->writes_run < shadow->writes.size(); ++shadow->writes_run) {
     if (ORRERY_MUTATION("shadows-never-catch-up")) return Progress::kShadowLost;
-    if (count == kLateWritesPerGuess || rows_in_turn_ >= context_.options.guess_rows_max)
-      return Progress::kSkipped;
+    if (rows_in_turn_ >= context_.options.guess_rows_max) return Progress::kSkipped;
     std::string reply;
     const Progress progress = RunIn(shadow, shadow->writes[shadow->writes_run], &reply);
     if (progress != Progress::kDone) return progress;
@@ -140,19 +147,27 @@ Guesser::Progress Guesser::CatchUp(const Request& request, Shadow* shadow) {
   return Progress::kDone;
 }
 
-void Guesser::Begin(SlotId slot, Shadow* shadow) {
+void Guesser::Begin(SlotId slot, const HoldStamp* stamp, Shadow* shadow) {
   const SlotReplica& replica = context_.slots->At(slot);
   auto before = NextEventIn(context_, replica, slot, context_.self, context_.clock->WallMs());
   before.breaks = &budget_;
+  before.has_made_up_dot = true;
+  if (stamp != nullptr) stamp->ApplyTo(&before);
   shadow->changes.emplace(*context_.store, before);
   shadow->clock = replica.clock();
   shadow->writes_run = 0;
+  if (stamp != nullptr) shadow->is_stuck_without_stamp = false;
 }
 
 Guesser::Progress Guesser::RunIn(Shadow* shadow, const Request& request, std::string* reply) {
   if (loader_.Ask(request) != 0) return Progress::kSkipped;
   storage::Transaction& changes = *shadow->changes;
-  const bool has_ended = RunWithinBudget(request, &changes, reply);
+  const Status ending = RunWithinBudget(request, &changes, reply);
+  const bool has_ended = ending.ok();
+  // Later commands may name the cells that the real reply shows.
+  if (ending.message() == storage::kMadeUpDot && shadow->awaits_stamp() &&
+      !ORRERY_MUTATION("guesses-go-on-without-a-stamp"))
+    shadow->is_stuck_without_stamp = true;
   // The next command may stage a trim, and would then read all its rows.
   const bool is_of_use = changes.status().ok() &&
                          changes.RowsRemovedUnder({}) <= context_.options.guess_rows_max &&
@@ -170,10 +185,10 @@ bool Guesser::Recount(Shadow* shadow) {
   return shadow->writes_bytes <= kKeptWritesBytesMax && shadow_bytes_ <= kAllShadowsBytesMax;
 }
 
-// Returns whether the command has run to its end. After a read that has not, the shadow is as before.
-bool Guesser::RunWithinBudget(const Request& request, storage::Transaction* changes, std::string* reply) {
+// Fails unless the command has run to its end. After a read that has not, the shadow is as before.
+Status Guesser::RunWithinBudget(const Request& request, storage::Transaction* changes, std::string* reply) {
   changes->NextCommand();  // the budget must not cut the staging of earlier changes short
-  if (!changes->status().ok()) return false;
+  if (!changes->status().ok()) return changes->status();
   if (!ORRERY_MUTATION("guesses-draw-by-themselves"))
     changes->SetSeed(SeedOfCommand(request, request.step->sequence));
   const size_t rows = ORRERY_MUTATION("guesses-have-no-budget") ? SIZE_MAX : context_.options.guess_rows_max;
@@ -181,10 +196,11 @@ bool Guesser::RunWithinBudget(const Request& request, storage::Transaction* chan
   rows_in_turn_ += budget_.Run(request, changes, rows, [&] {
     is_valid = RunNextCommand(context_, request, request.instant.ms, changes, reply);
   });
-  if (changes->status().ok()) return is_valid;
+  Status status = changes->status();
+  if (status.ok()) return is_valid ? status : Status::Invalid("malformed rows of another slot");
   ORRERY_MARK("guess given up");
   changes->ForgetFailure();
-  return false;
+  return status;
 }
 
 // A long script comes back to a slot after seconds.

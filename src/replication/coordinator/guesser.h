@@ -2,8 +2,10 @@
 
 #include <cstdint>
 #include <optional>
+#include <string_view>
 #include <vector>
 
+#include "orrery/base/feature_level.h"
 #include "replication/context/row_loader.h"
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/copy_budget.h"
@@ -21,6 +23,9 @@ class Guesser final {
  public:
   /// Larger requests and replies are not worth running twice.
   static constexpr size_t kBytesMax = size_t{64} << 10;
+
+  /// The body of a kYield, if the slot gets no more guesses until its steps have a HoldStamp.
+  static constexpr std::string_view kStampNeeded = "stamp";
 
   Guesser(ShardContext* context, RowLoader* loader) : context_(*context), loader_(*loader) {}
 
@@ -41,15 +46,20 @@ class Guesser final {
     uint64_t steps = 0;
     std::optional<storage::Transaction> changes;
     causality::SlotClock clock;  ///< the state on which the changes are based
-    /// The writes that `changes` lacks. Until the slot is held, its state may change, so the others stay,
-    /// too.
+    /// The writes that `changes` lacks. The others stay, too, while the shadow may have to begin again: until
+    /// the slot is held, and usually until the HoldStamp has come.
     std::vector<Request> writes;
     size_t writes_run = 0;       ///< of these
     bool has_all_writes = true;  ///< otherwise it cannot begin again from a new state
+    bool is_stuck_without_stamp = false;
     size_t writes_bytes = 0;
     size_t bytes = 0;  ///< its part of shadow_bytes_
     int silent_ticks = 0;
 
+    bool awaits_stamp() const {
+      const storage::Transaction::Context& context = changes->context();
+      return has_all_writes && context.has_made_up_dot && context.feature_level >= kHoldStampLevel;
+    }
     void KeepWrite(Request&& request, bool has_run);
     /// REQUIRES: all have run.
     void DropWrites();
@@ -63,10 +73,10 @@ class Guesser final {
   Shadow* ShadowFor(const Request& request);
   StepReply Guess(Request&& request);
   Progress CatchUp(const Request& request, Shadow* shadow);
-  void Begin(SlotId slot, Shadow* shadow);
+  void Begin(SlotId slot, const HoldStamp* stamp, Shadow* shadow);
   Progress RunIn(Shadow* shadow, const Request& request, std::string* reply);
   bool Recount(Shadow* shadow);
-  bool RunWithinBudget(const Request& request, storage::Transaction* changes, std::string* reply);
+  Status RunWithinBudget(const Request& request, storage::Transaction* changes, std::string* reply);
 
   ShardContext& context_;
   RowLoader& loader_;

@@ -168,8 +168,11 @@ SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold, Eve
 
 SlotHolds::Effect SlotHolds::RunCommand(const Request& request, Hold* hold, EventPacker* packer) {
   ++hold->steps;
-  Effect effect{.reply = {.token = hold->token}};
-  if (PayloadOf(request).empty()) return effect;  // it only takes the hold
+  Effect effect{.reply = {.token = hold->token, .changed_bytes = hold->bytes}};
+  if (PayloadOf(request).empty()) {
+    effect.reply.body = EncodeHoldStamp(HoldStamp::Of(hold->changes.context()));
+    return effect;
+  }
   effect.status = hold->changes.status();
   if (!effect.status.ok()) return effect;  // an earlier step has failed, and this one was under way
   hold->changes.SetSeed(SeedOfCommand(request, hold->changes.command_index()));

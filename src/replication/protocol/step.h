@@ -2,6 +2,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -9,6 +10,7 @@
 #include "orrery/base/long_insert.h"
 #include "orrery/causality/hybrid_clock.h"
 #include "orrery/replication/request.h"
+#include "replication/protocol/hold_stamp.h"
 
 namespace orrery::replication {
 
@@ -30,7 +32,7 @@ struct AttemptId {
 struct Step {
   /// These numbers are sent: never reuse one.
   enum class Kind : uint8_t {
-    kRun = 0,          ///< takes or continues a hold, and runs the request's command in it, if any
+    kRun = 0,          ///< takes or continues a hold; runs the request's command, or returns the HoldStamp
     kAwait = 1,        ///< waits for any holder, then takes the hold; for an attempt that holds nothing else
     kRenew = 2,        ///< sets the hold's lease; payload: the error for waiting commands, if any
     kPrepare = 3,      ///< turns the changes into an event, the part, and returns it without applying it
@@ -52,6 +54,8 @@ struct Step {
   uint64_t token = 0;
   /// The hold ends if no other step arrives for this long.
   uint64_t lease_ms = 0;
+  /// Only for a guess, once the leader knows it. Not encoded.
+  std::shared_ptr<const HoldStamp> stamp = {};
 
   bool takes_hold() const {
     return (kind == Kind::kRun || kind == Kind::kLastRun || kind == Kind::kAwait) && sequence == 0;

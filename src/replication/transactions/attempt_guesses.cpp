@@ -34,7 +34,7 @@ void AttemptLeader::SendWithGuess(PendingPtr command, const Held& held, GuessPol
   Request request = std::move(command->request);
   Request copy = request;
   copy.is_guess = true;
-  SetStep({Step::Kind::kRun, options_.id, held.commands - 1, held.token}, &copy);
+  SetStep({Step::Kind::kRun, options_.id, held.commands - 1, held.token, /*lease_ms=*/0, held.stamp}, &copy);
   copy.traits.writes = writes;
   const auto race = std::make_shared<Race>(Race{std::move(command), request.slot});
   PendingPtr guess = MakePending(std::move(copy), [self = shared_from_this(), race](Response&& response) {
@@ -50,12 +50,27 @@ void AttemptLeader::SendWithGuess(PendingPtr command, const Held& held, GuessPol
   ORRERY_MARK("real step waits in a bundle");
 }
 
+// No step may follow a last one, and that ends the guesses.
+void AttemptLeader::AskForStamp(SlotId slot, Held* held) {
+  if (!takes_guesses_ || std::exchange(held->has_asked_for_stamp, true)) return;
+  Request request = StepRequest(options_.session, slot, StepIn(*held, Step::Kind::kRun));
+  ++held->steps;
+  Bundle(std::move(request), [this, slot](const StepReply& reply) {
+    if (const auto stamp = DecodeHoldStamp(reply.body))
+      held_.at(slot).stamp = std::make_shared<HoldStamp>(*stamp);
+  });
+}
+
 void AttemptLeader::OnGuess(Race* race, Response&& response) {
   if (phase_ != Phase::kRunning || finish_ != nullptr) return;
   const auto guess = TakeStepReply(&response);
   if (guess && guess->verdict == StepReply::Verdict::kLost) {
     ORRERY_MARK("slot gets no more guesses");
     held_.at(race->slot).gets_guesses = false;
+  }
+  if (guess && !guess->ok() && guess->body == Guesser::kStampNeeded) {
+    AskForStamp(race->slot, &held_.at(race->slot));
+    SendBundle();
   }
   if (!race->command) return;
   if (!guess || !guess->ok() || unproven_ >= kUnprovenMax) return SendBundle();

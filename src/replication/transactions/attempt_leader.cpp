@@ -147,12 +147,14 @@ void AttemptLeader::SendCommand(Step::Kind kind, Held* held, PendingPtr command)
   if (held->order == 0) held->order = requests_;
   largest_message_bytes_ = std::max(largest_message_bytes_, RequestBytes(request));
   const bool writes = request.traits.writes;
+  const GuessPolicy::Trust trust = TrustIn(request, *held);
+  if (trust != GuessPolicy::Trust::kNever && held->commands == options_.calls_before_stamp)
+    AskForStamp(request.slot, held);
   SetStep(StepIn(*held, kind), &request);
   request.traits.reads = request.traits.reads && may_read_;
   request.instant = instant_;
   ++held->steps;
   ++held->commands;
-  const GuessPolicy::Trust trust = TrustIn(request, *held);
   if (trust != GuessPolicy::Trust::kNever) return SendWithGuess(std::move(command), *held, trust, writes);
   held->gets_guesses = false;
   Send(std::move(request), [this, command = std::move(command)](StepReply&& reply) mutable {

@@ -35,6 +35,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     const GuessPolicy* guesses = nullptr;  ///< null: the body gets only real replies
     bool is_urgent = false;                ///< see GuessPolicy; a long attempt becomes urgent
     size_t calls_per_bundled_step = 1;     ///< see ShardOptions
+    size_t calls_before_stamp = SIZE_MAX;  ///< likewise
     size_t part_bytes_at_once = SIZE_MAX;  ///< likewise
     uint64_t room_bytes = UINT64_MAX;      ///< see WriteRoom
     size_t record_piece_bytes = SIZE_MAX;  ///< see ShardOptions
@@ -95,8 +96,10 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     bool changed = false;
     bool is_guessed_to_change = false;
     bool gets_guesses = true;  ///< false: our copy has missed a command
+    bool has_asked_for_stamp = false;
     bool was_missed_by_release = false;
-    std::string part;  ///< set once prepared
+    std::shared_ptr<const HoldStamp> stamp;  ///< for its guesses
+    std::string part;                        ///< set once prepared
     std::optional<PendingParts::Entry> pending_part;
     const Request* prepared_by = nullptr;  ///< used only during SubmitLast
   };
@@ -141,6 +144,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   size_t BundleSize() const;
   GuessPolicy::Trust TrustIn(const Request& request, const Held& held) const;
   void SendWithGuess(PendingPtr command, const Held& held, GuessPolicy::Trust trust, bool writes);
+  void AskForStamp(SlotId slot, Held* held);
   void OnGuess(Race* race, Response&& response);
   void OnRealReply(Race* race, StepReply&& reply);
   bool WaitsForProof(void (AttemptLeader::*finish)(std::string), std::string* reply);

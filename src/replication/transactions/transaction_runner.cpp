@@ -78,6 +78,8 @@ void TransactionRunner::RunWithHolds(WaitingTransaction transaction) {
   running.options.is_urgent = transaction.member_width || running_.size() <= kUrgentTransactionsMax ||
                               ORRERY_MUTATION("crowds-of-scripts-are-urgent");
   running.options.calls_per_bundled_step = context_.options.calls_per_bundled_step;
+  if (context_.view->Supports(kHoldStampLevel))
+    running.options.calls_before_stamp = context_.options.calls_before_stamp;
   running.options.part_bytes_at_once = context_.options.part_bytes_at_once;
   running.options.room_bytes = context_.room.ForTransaction();
   if (context_.view->Supports(kRecordPiecesLevel))

@@ -126,6 +126,39 @@ TEST(GuessScenario, FetchOfRowsThatTheScriptHasWrittenIsNotGuessed) {
   s.Settle();
 }
 
+// The positions of a list and the cells of all types name the coordinator's dot.
+TEST(GuessScenario, LongScriptGuessesFetchesOfItsOwnRows) {
+  for (const std::string calls : {
+           "r('SADD', KEYS[1], i) n = n + #r('SUNION', KEYS[2], KEYS[1]) r('DEL', KEYS[1])",
+           "r('LPUSH', KEYS[1], i) n = n + r('RPOPLPUSH', KEYS[1], KEYS[2]) / i r('DEL', KEYS[2])",
+           "r('ZINCRBY', KEYS[1], 1, 'm') n = n + r('ZUNIONSTORE', KEYS[2], 1, KEYS[1]) r('DEL', KEYS[2])",
+       }) {
+    Scenario s;
+    s.Do(0, 'a', "SET", {"0"});
+    s.RunFor(2'000'000);
+    const uint64_t wrong = Times("guess was wrong"), given_up = Times("guess given up");
+    const std::string script = "local r, n = redis.call, 0 for i = 1, 200 do " + calls + " end return n";
+    EXPECT_EQ(s.Await(s.Send(s.home(1), {"EVAL", script, "2", s.Key('a') + ":own", "other"})), ":200\r\n");
+    EXPECT_EQ(Times("guess was wrong"), wrong) << calls;
+    EXPECT_LT(Times("guess given up"), given_up + 3) << calls;
+    s.Settle();
+  }
+}
+
+// The guesser cannot keep all these writes until a fetch needs the stamp.
+TEST(GuessScenario, LongScriptGetsItsStampBeforeItNeedsIt) {
+  Scenario s;
+  s.Do(0, 'a', "SET", {"0"});
+  s.RunFor(2'000'000);
+  const uint64_t given_up = Times("guess given up");
+  const char* const script =
+      "local r, n = redis.call, 0 for i = 1, 3000 do n = r('LPUSH', KEYS[1], string.rep('v', 2000)) end "
+      "for i = 1, 50 do r('RPOPLPUSH', KEYS[1], KEYS[2]) end return r('DEL', KEYS[1], KEYS[2])";
+  EXPECT_EQ(s.Await(s.Send(s.home(1), {"EVAL", script, "2", s.Key('a') + ":own", "other"})), ":2\r\n");
+  EXPECT_EQ(Times("guess given up"), given_up);
+  s.Settle();
+}
+
 // The large reply comes from the coordinator, so the script holds the slot before it writes.
 TEST(GuessScenario, GuessesGoOnAfterManyMegabytesOfChanges) {
   Scenario s;
