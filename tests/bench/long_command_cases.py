@@ -39,6 +39,8 @@ HRANDFIELD hash -<all> WITHVALUES
 HSCAN hash 0 COUNT <all>
 HTTL hash FIELDS <all> <members>
 HSET out <fields>
+HSETEX out EX 1000 FIELDS <all> <fields>
+HPERSIST hash FIELDS <all> <members>
 HVALS documents
 DUMP documents
 EVAL <json-script> 1 documents
@@ -70,6 +72,7 @@ SORT zset BY nosort LIMIT 0 1
 DUMP zset
 MEMORY USAGE zset SAMPLES 0
 ZADD out <scored>
+GEOADD out <places>
 ZLEXCOUNT names - +
 ZRANGEBYLEX names - + LIMIT <half> 1
 GEOSEARCH places FROMLONLAT 0 0 BYRADIUS 1000 km ASC WITHDIST
@@ -87,12 +90,14 @@ DUMP read-stream
 GET string
 GETRANGE string 0 -1
 BITCOUNT string
+BITFIELD out <bit-fields>
 BITOP NOT {string}out string
 BITOP XOR out string other-string
 BITOP OR {day}out <bitmaps>
 PFCOUNT <sketches>
 COPY string out
 DUMP string
+DIGEST string
 EVAL <length-script> 1 string
 MGET <keys>
 KEYS *key* <needs-keys>
@@ -162,6 +167,8 @@ ARGUMENTS = {
     "<members>": lambda n: numbered("member", n),
     "<fields>": lambda n: paired(numbered("member", n), numbered("value", n)),
     "<scored>": scored,
+    "<places>": places,
+    "<bit-fields>": lambda n: [word for i in range(n) for word in ("SET", "u8", f"#{i}", "1")],
     "<keys>": lambda n: numbered("key", n),
     "<tagged-keys>": lambda n: numbered("{tag}key", n),
     "<needs-keys>": lambda n: [],

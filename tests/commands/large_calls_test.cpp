@@ -78,6 +78,23 @@ TEST(LargeCallsTest, DoWhatTheirElementsDoOneByOne) {
   }
 }
 
+TEST(LargeCallsTest, FieldsWithDeadlinesKeepTheirOrderAndTheirReplies) {
+  for (const int count : {100, 1000}) {
+    CommandHarness with_deadlines, plain;
+    std::string pairs, fields, replies;
+    for (int i = 0; i < count; ++i) {
+      pairs += " " + std::to_string(i % (count - 10)) + " " + std::to_string(i);  // the last ten repeat
+      fields += " " + std::to_string(i + 5);
+      replies += i + 5 < count - 10 ? " :1" : " :-2";
+    }
+    const std::string list = " FIELDS " + std::to_string(count);
+    EXPECT_EQ(with_deadlines.Run("HSETEX h EX 100" + list + pairs), ":1");
+    EXPECT_EQ(with_deadlines.Run("HPERSIST h" + list + fields), "[" + replies.substr(1) + "]");
+    plain.Run("HSET h" + pairs);
+    EXPECT_EQ(with_deadlines.Run("HGETALL h"), plain.Run("HGETALL h"));
+  }
+}
+
 // The union has no room for 200,000 members, so it folds them several times on the way.
 TEST(LargeCallsTest, UnionsOfRepeatedKeysCountEachOfThem) {
   CommandHarness harness;

@@ -3,11 +3,14 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <array>
+#include <format>
 #include <random>
 #include <string>
 #include <vector>
 
 #include "commands/command_harness.h"
+#include "orrery/base/hash.h"
 
 namespace orrery::commands {
 namespace {
@@ -199,6 +202,26 @@ TEST(LargeStringsTest, ASparseBitmapTakesLittleSpace) {
   EXPECT_EQ(harness.Run("BITCOUNT other"), ":2");
   EXPECT_EQ(harness.Run("BITPOS other 1 1"), ":4294967295");
   EXPECT_LT(harness.SlotOfKey("other").Dump(storage::Table::kRows).size(), 300u);
+}
+
+TEST(LargeStringsTest, AreHashedAndComparedInPieces) {
+  for (const size_t size : {size_t{2} << 20, (size_t{2} << 20) + 5}) {
+    CommandHarness harness;
+    std::string value(size, '\0');
+    for (const size_t at : {size_t{7}, size_t{1} << 20, size - 1}) {
+      value[at] = 'x';
+      harness.Run("SETRANGE k " + std::to_string(at) + " x");
+    }
+    const std::string digest = std::format("{:016x}", Hash64(value));
+    EXPECT_EQ(harness.Run("SET k v IFDNE " + digest), harness.Run("GET missing"));
+    const auto delete_if_equal = [&] {
+      return harness.RunArgs(std::array<std::string_view, 4>{"DELEX", "k", "IFEQ", value});
+    };
+    value.back() = 'y';
+    EXPECT_EQ(delete_if_equal(), ":0\r\n");
+    value.back() = 'x';
+    EXPECT_EQ(delete_if_equal(), ":1\r\n");
+  }
 }
 
 }  // namespace

@@ -72,8 +72,9 @@ class StringKey : public KeyView {
   /// REQUIRES: AsInteger() and no overflow.
   void Increment(int64_t delta);
 
-  /// The Dynamo view: all siblings, newest first. The newest one includes the increments.
-  std::vector<std::string> Siblings() const;
+  /// The Dynamo view: all siblings, newest first. The newest one includes the increments. Those in chunks are
+  /// cut after bytes_max.
+  std::vector<std::string> Siblings(uint64_t bytes_max = UINT64_MAX) const;
   /// Dots of all live cells and what their writers had seen: DGET's context.
   CausalContext Context() const;
   /// Replaces only the cells that the context covers. The returned context covers the new value and the clock

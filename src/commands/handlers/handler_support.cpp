@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include "orrery/base/marks.h"
+
 namespace orrery::commands {
 namespace {
 
@@ -128,7 +130,13 @@ std::optional<uint64_t> ExpiryArg(CommandContext& context, const ExpiryOption& o
 
 void ReplyEach(CommandContext& context, std::span<const std::string> values) {
   for (const std::string& value : values) {
-    context.reply.BulkString(value);
+    if (value.size() <= kMovedPieceBytes || ORRERY_MUTATION("long-values-replied-in-one-step")) {
+      context.reply.BulkString(value);
+    } else {
+      const AfterPiece after_piece = BreaksInPieces(context);
+      const auto append = [&](std::string* out) { AppendInPieces(out, value, after_piece); };
+      context.reply.BulkString(value.size(), append, after_piece);
+    }
     context.transaction.MayTakeBreakAfter(value.size());
   }
 }

@@ -73,6 +73,24 @@ TEST(KeyWalkScenario, ManyDrawsFromFewRowsMakeItPause) {
   EXPECT_GT(Times("command paused"), paused);
 }
 
+TEST(KeyWalkScenario, ManyArgumentsThatTouchNoRowMakeItPause) {
+  Options options = Scenario::Sizes();
+  options.shard.rows_between_breaks = 200;
+  Scenario s(options);
+  s.RunFor(kNoticedUs);
+  Command fields = {"BITFIELD", s.Key('a')}, places = {"GEOADD", s.Key('a')};
+  for (int i = 0; i < 1000; ++i) {
+    fields.insert(fields.end(), {"GET", "u8", "0"});
+    places.insert(places.end(), {i < 999 ? "0" : "200", "0", "m"});
+  }
+  for (const auto& [command, reply] :
+       {std::pair(fields, "*1000\r\n"), std::pair(places, "-ERR invalid longitude")}) {
+    const uint64_t paused = Times("command paused");
+    EXPECT_TRUE(s.Await(s.Send(s.home(0), command)).starts_with(reply));
+    EXPECT_GT(Times("command paused"), paused) << command[0];
+  }
+}
+
 TEST(KeyWalkScenario, ComparisonOfTwoSmallStringsPauses) {
   Scenario s(Scenario::WithHomeReads());
   s.RunFor(kNoticedUs);
@@ -94,6 +112,38 @@ TEST(SparseStringScenario, SourceInAnotherSlotMakesACommandPause) {
   const uint64_t paused = Times("command paused");
   EXPECT_EQ(s.Await(s.Send(s.home(0), {"BITOP", "XOR", s.Key('a'), sparse, sparse})), ":30000001\r\n");
   EXPECT_GT(Times("command paused"), paused);
+}
+
+TEST(SparseStringScenario, CommandsOnOtherKindsOfValuesReadOnlyItsStart) {
+  Scenario s;
+  s.RunFor(kNoticedUs);
+  const std::string sparse = s.Key('a') + ":sparse";
+  EXPECT_EQ(s.Await(s.Send(s.home(0), {"SETRANGE", sparse, "30000000", "x"})), ":30000001\r\n");
+  const uint64_t paused = Times("command paused");
+  for (const Command& command : {Command{"PFADD", sparse, "x"}, Command{"PFCOUNT", sparse}})
+    EXPECT_TRUE(s.Await(s.Send(s.home(0), command)).starts_with("-WRONGTYPE Key is not a valid HyperLogLog"));
+  EXPECT_EQ(s.Await(s.Send(s.home(0), {"INCRBYFLOAT", sparse, "1"})), "-ERR value is not a valid float\r\n");
+  EXPECT_EQ(Times("command paused"), paused);
+}
+
+// DGET reads the value as GET does, and then copies it.
+TEST(SparseStringScenario, ReplyOfDgetGrowsWithBreaks) {
+  int turns = 0;
+  Options options = Scenario::Sizes();
+  options.loops = 1;
+  Scenario s(options);
+  s.RunFor(kNoticedUs);
+  const std::string sparse = s.Key('a') + ":sparse";
+  EXPECT_EQ(s.Await(s.Send(s.home(0), {"SETRANGE", sparse, "30000000", "x"})), ":30000001\r\n");
+  s.cluster().node(s.home(0)).machine().loop(0).OnTurnEnd([&turns] { ++turns; });
+  const auto turns_of = [&](const std::string& name) {
+    s.RunFor(kNoticedUs);
+    turns = 0;
+    EXPECT_TRUE(s.Await(s.Send(s.home(0), {name, sparse})).ends_with(std::string("\0x\r\n", 4)));
+    return turns;
+  };
+  const int for_get = turns_of("GET");
+  EXPECT_GT(turns_of("DGET"), for_get + 8);
 }
 
 TEST(SparseStringScenario, ReadOfItPausesAfterARestart) {

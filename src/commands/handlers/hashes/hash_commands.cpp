@@ -1,6 +1,5 @@
 // https://redis.io/commands/?group=hash
 
-#include <algorithm>
 #include <cmath>
 #include <string>
 #include <vector>
@@ -30,12 +29,7 @@ std::optional<int64_t> SetFields(CommandContext& context, std::string_view name)
   if (!IsHash(context, key)) return std::nullopt;
   int64_t created = 0;
   const auto set = [&](size_t i) { created += key.Set(context.arg(i), context.arg(i + 1)) ? 1 : 0; };
-  // In a hash that may stay small, new fields take their places in the order of the arguments.
-  if (std::max<uint64_t>(key.Count(), context.argc() / 2 - 1) <= types::kOrderedFieldsMax) {
-    for (size_t i = 2; i < context.argc(); i += 2) set(i);
-  } else {
-    VisitInRowOrder(context, 2, 2, set);
-  }
+  VisitFieldsToSet(context, key, 2, context.argc(), set);
   context.Notify(KeyEventClass::kHash, "hset", context.arg(1));
   return created;
 }

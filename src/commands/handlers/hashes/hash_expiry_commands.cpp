@@ -42,14 +42,13 @@ int64_t ExpireField(CommandContext& context, HashKey* key, std::string_view fiel
   return ApplyFieldDeadline(context, key, field, *call.deadline_ms);
 }
 
-void ExpireFields(CommandContext& context, TimeUnit unit, TimeBase base, std::string_view name) {
-  HashKey key = HashAt(context);
-  const auto call = IsHash(context, key) ? ParseHExpireCall(context, unit, base, name) : std::nullopt;
-  if (!call) return;
-  std::vector<int64_t> results(call->size());
-  const auto field_at = [&](size_t n) { return context.arg(call->first + n); };
-  const auto expire = [&](size_t n) { results[n] = ExpireField(context, &key, field_at(n), *call); };
-  types::VisitInRowOrder(context.transaction, results.size(), field_at, expire);
+// change(field) returns the reply for that field. Returns whether a field has changed.
+template <typename Change>
+bool ChangeFields(CommandContext& context, const FieldCall& call, const Change& change) {
+  std::vector<int64_t> results(call.size());
+  const auto field_at = [&](size_t n) { return context.arg(call.first + n); };
+  types::VisitInRowOrder(context.transaction, results.size(), field_at,
+                         [&](size_t n) { results[n] = change(field_at(n)); });
   bool changed = false;
   context.reply.Array(results.size());
   for (const int64_t result : results) {
@@ -57,7 +56,15 @@ void ExpireFields(CommandContext& context, TimeUnit unit, TimeBase base, std::st
     context.reply.Integer(result);
     context.transaction.MayTakeBreak();
   }
-  if (changed) NotifyFieldDeadline(context, key, *call->deadline_ms);
+  return changed;
+}
+
+void ExpireFields(CommandContext& context, TimeUnit unit, TimeBase base, std::string_view name) {
+  HashKey key = HashAt(context);
+  const auto call = IsHash(context, key) ? ParseHExpireCall(context, unit, base, name) : std::nullopt;
+  if (!call) return;
+  const auto expire = [&](std::string_view field) { return ExpireField(context, &key, field, *call); };
+  if (ChangeFields(context, *call, expire)) NotifyFieldDeadline(context, key, *call->deadline_ms);
 }
 void HExpire(CommandContext& context) {
   ExpireFields(context, TimeUnit::kSeconds, TimeBase::kRelative, "hexpire");
@@ -97,14 +104,10 @@ void HPersist(CommandContext& context) {
   HashKey key = HashAt(context);
   const auto call = IsHash(context, key) ? ParsePlainFieldCall(context) : std::nullopt;
   if (!call) return;
-  bool changed = false;
-  context.reply.Array(call->size());
-  for (size_t i = call->first; i < call->end; ++i) {
-    const bool had_expiry = key.PersistField(context.arg(i));
-    changed = changed || had_expiry;
-    context.reply.Integer(had_expiry ? kFieldIsUpdated : WhyNoDeadline(key, context.arg(i)));
-  }
-  if (changed) key.Notify(KeyEventClass::kHash, "hpersist");
+  const auto persist = [&key](std::string_view field) {
+    return key.PersistField(field) ? kFieldIsUpdated : WhyNoDeadline(key, field);
+  };
+  if (ChangeFields(context, *call, persist)) key.Notify(KeyEventClass::kHash, "hpersist");
 }
 
 void HGetDel(CommandContext& context) {
@@ -151,18 +154,18 @@ void HSetEx(CommandContext& context) {
   HashKey key = HashAt(context);
   if (!call || !IsHash(context, key)) return;
   if (!MaySetFields(context, key, *call)) return context.reply.Integer(0);
-  for (size_t i = call->first; i < call->end; i += 2) {
+  VisitFieldsToSet(context, key, call->first, call->end, [&](size_t i) {
     if (call->keep_ttl) {
       key.SetKeepingDeadline(context.arg(i), context.arg(i + 1));
     } else {
       key.Set(context.arg(i), context.arg(i + 1));
     }
-  }
+  });
   key.Notify(KeyEventClass::kHash, "hset");
   context.reply.Integer(1);
   if (!call->deadline_ms) return;
-  for (size_t i = call->first; i < call->end; i += 2)
-    ApplyFieldDeadline(context, &key, context.arg(i), *call->deadline_ms);
+  VisitFieldsToSet(context, key, call->first, call->end,
+                   [&](size_t i) { ApplyFieldDeadline(context, &key, context.arg(i), *call->deadline_ms); });
   NotifyFieldDeadline(context, key, *call->deadline_ms);
 }
 

@@ -1,11 +1,13 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string_view>
 
 #include "commands/handlers/handler_support.h"
 #include "orrery/types/hash_type.h"
+#include "orrery/types/row_order.h"
 
 namespace orrery::commands {
 
@@ -19,6 +21,20 @@ inline bool IsHash(CommandContext& context, const types::HashKey& key) {
 }
 /// Replies with the field's value, or with null.
 void ReplyField(CommandContext& context, const types::HashKey& key, std::string_view field);
+
+/// Arguments [first, end) are pairs of field and value. Calls visit(i) with the position of each field.
+template <typename Visit>
+void VisitFieldsToSet(const CommandContext& context, const types::HashKey& key, size_t first, size_t end,
+                      const Visit& visit) {
+  const size_t count = (end - first) / 2;
+  // In a hash that may stay small, new fields take their places in the order of the arguments.
+  if (std::max<uint64_t>(key.Count(), count) <= types::kOrderedFieldsMax) {
+    for (size_t i = first; i < end; i += 2) visit(i);
+    return;
+  }
+  const auto field_at = [&](size_t n) { return context.arg(first + 2 * n); };
+  types::VisitInRowOrder(context.transaction, count, field_at, [&](size_t n) { visit(first + 2 * n); });
+}
 
 /// Older nodes would show expired fields. While the cluster has one, replies with an error and returns false.
 bool MayExpireFields(CommandContext& context);

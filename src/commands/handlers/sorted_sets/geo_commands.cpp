@@ -69,7 +69,8 @@ void GeoAdd(CommandContext& context) {
     return context.reply.Error(kSyntaxError);
   }
   std::vector<AddedScore> scores;
-  for (size_t i = from; i < context.argc(); i += 3) {
+  scores.reserve(count / 3);
+  for (size_t i = from; i < context.argc(); i += 3, context.transaction.MayTakeBreak()) {
     const auto point = PointArgs(context, i);
     if (!point) return;
     scores.push_back({types::ScoreOfPoint(*point), context.arg(i + 2)});

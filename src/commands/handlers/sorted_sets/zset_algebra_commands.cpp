@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -134,9 +135,19 @@ bool ParseOptions(CommandContext& context, const Form& form, size_t from, Call* 
 }
 
 // Starting with the smallest source minimizes lookups. The order also determines how sums are rounded.
-void SortBySize(std::vector<Source>* sources) {
-  std::stable_sort(sources->begin(), sources->end(),
-                   [](const Source& a, const Source& b) { return a.key.Count() < b.key.Count(); });
+void SortBySize(const storage::Transaction& transaction, std::vector<Source>* sources) {
+  std::vector<std::pair<uint64_t, size_t>> order;  // a Source is slow to move
+  order.reserve(sources->size());
+  for (size_t i = 0; i < sources->size(); ++i, transaction.MayTakeBreak())
+    order.emplace_back((*sources)[i].key.Count(), i);
+  if (std::ranges::is_sorted(order)) return;
+  size_t calls = 0;
+  std::sort(order.begin(), order.end(), WithBreaks(transaction, &calls, std::less<>()));
+  std::vector<Source> sorted;
+  sorted.reserve(order.size());
+  for (size_t i = 0; i < order.size(); ++i, transaction.MayTakeBreak())
+    sorted.push_back((*sources)[order[i].second]);
+  *sources = std::move(sorted);
 }
 
 ScoredMembers Union(const storage::Transaction& transaction, const Call& call) {
@@ -226,7 +237,7 @@ void RunZsetAlgebra(CommandContext& context, std::string_view name, const Form& 
   Call call;
   if (!ParseSources(context, name, count_arg, &call)) return;
   if (!ParseOptions(context, form, count_arg + 1 + call.sources.size(), &call)) return;
-  if (form.algebra != Algebra::kDiff) SortBySize(&call.sources);
+  if (form.algebra != Algebra::kDiff) SortBySize(context.transaction, &call.sources);
   if (form.counts)
     return context.reply.Integer(
         static_cast<int64_t>(VisitCommonMembers(call, [](std::string_view, double) {})));

@@ -104,7 +104,8 @@ bool ParseOne(CommandContext& context, size_t* arg, Overflow* overflow,
 
 bool ParseAll(CommandContext& context, std::vector<FieldOperation>* operations) {
   Overflow overflow = Overflow::kWrap;
-  for (size_t arg = 2; arg < context.argc();) {
+  operations->reserve(context.argc() / 3);
+  for (size_t arg = 2; arg < context.argc(); context.transaction.MayTakeBreak()) {
     if (!ParseOne(context, &arg, &overflow, operations)) return false;
   }
   return true;
@@ -190,19 +191,22 @@ FieldEffect RunOne(CommandContext& context, const FieldOperation& operation, con
   return *field == old ? FieldEffect::kRewritten : FieldEffect::kChanged;
 }
 
-// Makes one patch of each run of adjacent bytes.
-void StoreBytes(const WrittenBytes& written, uint64_t size_min, StringKey* key) {
-  std::map<uint64_t, std::string> runs = {{size_min, ""}};
-  std::string* run = nullptr;
-  uint64_t next = 0;
-  for (const auto& [offset, byte] : written) {
-    if (run == nullptr || offset != next) run = &runs[offset];
-    run->push_back(byte);
-    next = offset + 1;
-  }
+// Makes one patch of each run of adjacent bytes. Empties *written on the way, because that takes long, too.
+void StoreBytes(const CommandContext& context, WrittenBytes* written, uint64_t size_min, StringKey* key) {
+  std::string all;
+  all.reserve(written->size());
   std::vector<StringKey::Patch> patches;
-  patches.reserve(runs.size());
-  for (const auto& [offset, bytes] : runs) patches.push_back({offset, bytes});
+  while (!written->empty()) {
+    const uint64_t offset = written->begin()->first;
+    const size_t start = all.size();
+    for (auto at = written->begin(); at != written->end() && at->first == offset + all.size() - start;
+         at = written->erase(at)) {
+      all.push_back(at->second);
+      context.transaction.MayTakeBreak();
+    }
+    patches.push_back({offset, std::string_view(all).substr(start)});
+  }
+  patches.push_back({size_min, {}});
   key->Write(patches);
 }
 
@@ -220,10 +224,12 @@ void RunBitField(CommandContext& context, bool read_only) {
   WrittenBytes written;
   context.reply.Array(operations.size());
   FieldEffect effect = FieldEffect::kNone;
-  for (const FieldOperation& operation : operations)
+  for (const FieldOperation& operation : operations) {
     effect = std::max(effect, RunOne(context, operation, key, &written));
+    context.transaction.MayTakeBreak();
+  }
   const bool wrote = effect != FieldEffect::kNone;
-  if (grows || wrote) StoreBytes(written, bytes, &key);
+  if (grows || wrote) StoreBytes(context, &written, bytes, &key);
   if (effect == FieldEffect::kChanged || (grows && wrote))
     context.Notify(KeyEventClass::kString, "setbit", context.arg(1));
 }

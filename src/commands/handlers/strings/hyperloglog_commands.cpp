@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "commands/handlers/handler_support.h"
+#include "commands/handlers/strings/string_support.h"
 #include "commands/table/command_families.h"
 #include "orrery/base/hash.h"
 #include "orrery/base/marks.h"
@@ -27,7 +27,7 @@ constexpr std::string_view kBroken = "INVALIDOBJ Corrupted HLL object detected";
 bool JoinKey(CommandContext& context, const StringKey& key, HyperLogLog* joined) {
   if (!TypeFits(context, key, KeyType::kString)) return false;
   bool is_newest = true;
-  for (const std::string& sibling : key.Siblings()) {
+  for (const std::string& sibling : key.Siblings(kParsedBytesMax)) {
     const bool looks = HyperLogLog::LooksLikeOne(sibling);
     const bool is_valid = looks && joined->Join(sibling);
     if (is_newest && !is_valid) return context.reply.Error(looks ? kBroken : kNotHyperLogLog), false;

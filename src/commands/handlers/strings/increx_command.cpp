@@ -101,7 +101,7 @@ class BoundedIncrement {
     if (!TypeFits(context_, key, types::KeyType::kString)) return std::nullopt;
     std::optional<Number> value;
     if constexpr (kIsFloat) {
-      value = key.exists() ? ParseLongDouble(key.Value()) : 0;
+      value = key.exists() ? ParseLongDouble(key.Read(0, kParsedBytesMax)) : 0;
     } else {
       value = key.AsInteger();
     }

@@ -144,7 +144,8 @@ void DecrBy(CommandContext& context) {
 void IncrByFloat(CommandContext& context) {
   StringKey key = KeyAt(context, 1);
   if (!TypeFits(context, key, KeyType::kString)) return;
-  const auto value = key.exists() ? ParseLongDouble(key.Value()) : std::optional<long double>(0);
+  const auto value =
+      key.exists() ? ParseLongDouble(key.Read(0, kParsedBytesMax)) : std::optional<long double>(0);
   const auto delta = ParseLongDouble(context.arg(2));
   if (!value || !delta) return context.reply.Error(kNotFloat);
   const long double sum = *value + *delta;

@@ -36,8 +36,7 @@ void DelIfEq(CommandContext& context) {
 void DigestString(CommandContext& context) {
   const StringKey key = KeyAt(context, 1);
   if (!TypeFits(context, key, KeyType::kString)) return;
-  std::string scratch;
-  key.exists() ? context.reply.BulkString(ValueDigest(key.Show(&scratch))) : context.reply.Null();
+  key.exists() ? context.reply.BulkString(ValueDigest(context, key)) : context.reply.Null();
 }
 
 std::string_view KeyFlagsOfDelEx(Args args) {

@@ -1,16 +1,55 @@
 #include "commands/handlers/strings/string_support.h"
 
 #include "orrery/base/hash.h"
+#include "orrery/base/hash_of_pieces.h"
 
 namespace orrery::commands {
+
+using types::KeyType;
+using types::StringKey;
+
 namespace {
 
 constexpr size_t kValueDigestDigits = 16;
 
-}  // namespace
+// Reads a large string a piece at a time, and so with breaks. An empty piece follows the last one.
+class ValuePieces {
+ public:
+  ValuePieces(const CommandContext& context, const StringKey& key)
+      : transaction_(context.transaction), key_(key) {}
 
-using types::KeyType;
-using types::StringKey;
+  std::string_view Next() {
+    offset_ += piece_.size();
+    piece_.clear();
+    if (transaction_.status().ok()) key_.AppendTo(offset_, kMovedPieceBytes, &piece_);
+    return piece_;
+  }
+
+ private:
+  const storage::Transaction& transaction_;
+  const StringKey& key_;
+  uint64_t offset_ = 0;
+  std::string piece_;
+};
+
+uint64_t HashOfValue(const CommandContext& context, const StringKey& key) {
+  std::string scratch;
+  if (!key.is_chunked()) return Hash64(key.Show(&scratch));
+  ValuePieces pieces(context, key);
+  return HashOfPieces([&pieces] { return pieces.Next(); });
+}
+
+bool ValueEquals(const CommandContext& context, const StringKey& key, std::string_view value) {
+  std::string scratch;
+  if (!key.is_chunked()) return key.Show(&scratch) == value;
+  if (key.Length() != value.size()) return false;
+  for (ValuePieces pieces(context, key); !value.empty();) {
+    if (pieces.Next() != TakeFront(&value, kMovedPieceBytes)) return false;
+  }
+  return true;
+}
+
+}  // namespace
 
 void ReplyValue(CommandContext& context, const StringKey& key) {
   if (key.type() != KeyType::kString) return context.reply.Null();
@@ -29,9 +68,9 @@ bool TakeExpiryOption(CommandContext& context, size_t* arg, std::optional<Expiry
   return true;
 }
 
-std::string ValueDigest(std::string_view value) {
+std::string ValueDigest(const CommandContext& context, const StringKey& key) {
   std::string digits(kValueDigestDigits, '0');
-  uint64_t hash = Hash64(value);
+  uint64_t hash = HashOfValue(context, key);
   for (size_t i = digits.size(); i-- > 0; hash >>= 4) digits[i] = "0123456789abcdef"[hash & 15];
   return digits;
 }
@@ -46,13 +85,10 @@ std::optional<ValueCondition> ValueCondition::Parse(std::string_view option) {
 
 std::optional<bool> ValueCondition::IsMet(CommandContext& context, const StringKey& key,
                                           std::string_view operand) const {
-  if (!key.exists() || (!compares_digest && key.is_chunked() && key.Length() != operand.size()))
-    return !wants_equal;
-  std::string scratch;
-  const std::string_view value = key.Show(&scratch);
-  if (!compares_digest) return (value == operand) == wants_equal;
+  if (!key.exists()) return !wants_equal;
+  if (!compares_digest) return ValueEquals(context, key, operand) == wants_equal;
   if (operand.size() == kValueDigestDigits)
-    return EqualsIgnoringCase(operand, ValueDigest(value)) == wants_equal;
+    return EqualsIgnoringCase(operand, ValueDigest(context, key)) == wants_equal;
   context.reply.Error("ERR must be exactly 16 hexadecimal characters");
   return std::nullopt;
 }

@@ -16,8 +16,11 @@ void ReplyValue(CommandContext& context, const types::StringKey& key);
 /// Consumes the expiry option at *arg, and advances *arg to its value. Returns false on a syntax error.
 bool TakeExpiryOption(CommandContext& context, size_t* arg, std::optional<ExpiryOption>* expiry);
 
-/// What DIGEST returns: the XXH3 hash in 16 hexadecimal digits.
-std::string ValueDigest(std::string_view value);
+/// No number and no HyperLogLog is this long, so their commands need not read more of a value.
+inline constexpr size_t kParsedBytesMax = size_t{64} << 10;
+
+/// What DIGEST returns: the XXH3 hash in 16 hexadecimal digits. REQUIRES: the key holds a string.
+std::string ValueDigest(const CommandContext& context, const types::StringKey& key);
 
 /// IFEQ, IFNE, IFDEQ or IFDNE.
 struct ValueCondition {

@@ -220,7 +220,7 @@ void StringKey::Increment(int64_t delta) {
   Changed();
 }
 
-std::vector<std::string> StringKey::Siblings() const {
+std::vector<std::string> StringKey::Siblings(uint64_t bytes_max) const {
   std::vector<std::string> values;
   if (!exists()) return values;
   std::vector<const Cell*> cells;
@@ -231,7 +231,7 @@ std::vector<std::string> StringKey::Siblings() const {
   if (cells.empty()) return {Value()};
   for (const Cell* cell : cells) {
     if (cell->is_chunked) {
-      ChunkedValue(&transaction(), row_key(), *cell).AppendTo(0, UINT64_MAX, &values.emplace_back());
+      ChunkedValue(&transaction(), row_key(), *cell).AppendTo(0, bytes_max, &values.emplace_back());
     } else {
       values.push_back(cell == cells.front() ? Value() : cell->payload);
     }
