@@ -56,19 +56,28 @@ std::vector<Item> UniteInRowOrder(const storage::Transaction& transaction,
   return items;
 }
 
-/// Visits the keys or elements in arguments first, first + step, and so on. Uses row order if there are many.
+/// Visits the keys or elements in arguments first, first + step, and so on below end. Uses row order if there
+/// are many.
 template <typename Visit>
-void VisitInRowOrder(const CommandContext& context, size_t first, size_t step, const Visit& visit) {
-  const size_t count = (std::max(context.argc(), first) - first + step - 1) / step;
+void VisitInRowOrder(const CommandContext& context, size_t first, size_t end, size_t step,
+                     const Visit& visit) {
+  const size_t count = (std::max(end, first) - first + step - 1) / step;
   const auto name_at = [&](size_t n) { return context.arg(first + n * step); };
   VisitInRowOrder(context.transaction, count, name_at, [&](size_t n) { visit(first + n * step); });
+}
+
+/// Visits the arguments after the key, in row order if there are many.
+template <typename Visit>
+void VisitElementArgs(const CommandContext& context, const Visit& visit) {
+  VisitInRowOrder(context, 2, context.argc(), 1, [&](size_t i) { visit(context.arg(i)); });
 }
 
 /// Visits the keys in arguments 1, 1 + step, and so on. Keeps that order if notifications would reveal
 /// another.
 template <typename Visit>
 void VisitKeyArgs(const CommandContext& context, size_t step, const Visit& visit) {
-  if (context.transaction.context().wanted_key_events == 0) return VisitInRowOrder(context, 1, step, visit);
+  if (context.transaction.context().wanted_key_events == 0)
+    return VisitInRowOrder(context, 1, context.argc(), step, visit);
   for (size_t i = 1; i < context.argc(); i += step) visit(i);
 }
 

@@ -55,7 +55,7 @@ void HDel(CommandContext& context) {
   HashKey key = HashAt(context);
   if (!IsHash(context, key)) return;
   int64_t removed = 0;
-  VisitInRowOrder(context, 2, 1, [&](size_t i) { removed += key.Erase(context.arg(i)) ? 1 : 0; });
+  VisitElementArgs(context, [&](std::string_view field) { removed += key.Erase(field) ? 1 : 0; });
   if (removed > 0) NotifyRemoval(context, key, KeyEventClass::kHash, "hdel");
   context.reply.Integer(removed);
 }

@@ -3,8 +3,8 @@
 #include <vector>
 
 #include "commands/handlers/hashes/hash_support.h"
+#include "commands/handlers/row_order.h"
 #include "commands/table/command_families.h"
-#include "orrery/types/row_order.h"
 
 namespace orrery::commands {
 namespace {
@@ -18,20 +18,13 @@ constexpr int64_t kFieldFailsCondition = 0;
 constexpr int64_t kFieldIsUpdated = 1;
 constexpr int64_t kFieldIsDeleted = 2;
 
-// A deadline that has passed deletes the field. REQUIRES: the field exists.
-int64_t ApplyFieldDeadline(CommandContext& context, HashKey* key, std::string_view field,
-                           uint64_t deadline_ms) {
-  if (deadline_ms <= context.transaction.now_ms()) {
-    key->Erase(field);
-    return kFieldIsDeleted;
-  }
-  key->ExpireFieldAt(field, deadline_ms);
-  return kFieldIsUpdated;
+// A deadline that has passed deletes the fields.
+bool HasPastDeadline(const CommandContext& context, const FieldCall& call) {
+  return call.deadline_ms && *call.deadline_ms <= context.transaction.now_ms();
 }
 
-void NotifyFieldDeadline(CommandContext& context, const HashKey& key, uint64_t deadline_ms) {
-  if (deadline_ms <= context.transaction.now_ms())
-    return NotifyRemoval(context, key, KeyEventClass::kHash, "hdel");
+void NotifyFieldDeadline(CommandContext& context, const HashKey& key, const FieldCall& call) {
+  if (HasPastDeadline(context, call)) return NotifyRemoval(context, key, KeyEventClass::kHash, "hdel");
   key.Notify(KeyEventClass::kHash, "hexpire");
 }
 
@@ -39,16 +32,17 @@ int64_t ExpireField(CommandContext& context, HashKey* key, std::string_view fiel
   if (!key->Contains(field)) return kFieldIsAbsent;
   if (!call.condition.Allows(key->FieldDeadline(field), static_cast<int64_t>(*call.deadline_ms)))
     return kFieldFailsCondition;
-  return ApplyFieldDeadline(context, key, field, *call.deadline_ms);
+  if (HasPastDeadline(context, call)) return key->Erase(field), kFieldIsDeleted;
+  key->ExpireFieldAt(field, *call.deadline_ms);
+  return kFieldIsUpdated;
 }
 
 // change(field) returns the reply for that field. Returns whether a field has changed.
 template <typename Change>
 bool ChangeFields(CommandContext& context, const FieldCall& call, const Change& change) {
   std::vector<int64_t> results(call.size());
-  const auto field_at = [&](size_t n) { return context.arg(call.first + n); };
-  types::VisitInRowOrder(context.transaction, results.size(), field_at,
-                         [&](size_t n) { results[n] = change(field_at(n)); });
+  VisitInRowOrder(context, call.first, call.end, 1,
+                  [&](size_t i) { results[i - call.first] = change(context.arg(i)); });
   bool changed = false;
   context.reply.Array(results.size());
   for (const int64_t result : results) {
@@ -64,7 +58,7 @@ void ExpireFields(CommandContext& context, TimeUnit unit, TimeBase base, std::st
   const auto call = IsHash(context, key) ? ParseHExpireCall(context, unit, base, name) : std::nullopt;
   if (!call) return;
   const auto expire = [&](std::string_view field) { return ExpireField(context, &key, field, *call); };
-  if (ChangeFields(context, *call, expire)) NotifyFieldDeadline(context, key, *call->deadline_ms);
+  if (ChangeFields(context, *call, expire)) NotifyFieldDeadline(context, key, *call);
 }
 void HExpire(CommandContext& context) {
   ExpireFields(context, TimeUnit::kSeconds, TimeBase::kRelative, "hexpire");
@@ -110,34 +104,47 @@ void HPersist(CommandContext& context) {
   if (ChangeFields(context, *call, persist)) key.Notify(KeyEventClass::kHash, "hpersist");
 }
 
+// Replies with the values, and then changes each field once, in row order. change(field) and this function
+// return whether anything has changed. deletes: a field that comes again has no value anymore.
+template <typename Change>
+bool GetAndChangeFields(CommandContext& context, const HashKey& key, const FieldCall& call, bool deletes,
+                        const Change& change) {
+  const auto field_at = [&](size_t n) { return context.arg(call.first + n); };
+  std::vector<std::string_view> distinct;
+  distinct.reserve(call.size());
+  std::vector<bool> is_gone(call.size());
+  types::SortAndVisit(context.transaction, call.size(), field_at, [&](size_t n) {
+    context.transaction.MayTakeBreak();
+    if (distinct.empty() || distinct.back() != field_at(n)) return distinct.push_back(field_at(n));
+    is_gone[n] = deletes;
+  });
+  context.reply.Array(call.size());
+  for (size_t n = 0; n < call.size(); ++n, context.transaction.MayTakeBreak())
+    is_gone[n] ? context.reply.Null() : ReplyField(context, key, field_at(n));
+  bool changed = false;
+  for (const std::string_view field : distinct) changed = change(field) || changed;
+  return changed;
+}
+
 void HGetDel(CommandContext& context) {
   HashKey key = HashAt(context);
   const auto call = IsHash(context, key) ? ParsePlainFieldCall(context) : std::nullopt;
   if (!call) return;
-  bool changed = false;
-  context.reply.Array(call->size());
-  for (size_t i = call->first; i < call->end; ++i) {
-    ReplyField(context, key, context.arg(i));
-    changed = key.Erase(context.arg(i)) || changed;
-  }
-  if (changed) NotifyRemoval(context, key, KeyEventClass::kHash, "hdel");
+  const auto erase = [&key](std::string_view field) { return key.Erase(field); };
+  if (GetAndChangeFields(context, key, *call, /*deletes=*/true, erase))
+    NotifyRemoval(context, key, KeyEventClass::kHash, "hdel");
 }
 
 void HGetEx(CommandContext& context) {
   HashKey key = HashAt(context);
   const auto call = IsHash(context, key) ? ParseHGetExCall(context) : std::nullopt;
   if (!call) return;
-  bool changed = false;
-  context.reply.Array(call->size());
-  for (size_t i = call->first; i < call->end; ++i) {
-    const std::string_view field = context.arg(i);
-    ReplyField(context, key, field);
-    if (call->persist && key.PersistField(field)) changed = true;
-    if (call->deadline_ms && ExpireField(context, &key, field, *call) >= kFieldIsUpdated) changed = true;
-  }
-  if (!changed) return;
-  call->persist ? key.Notify(KeyEventClass::kHash, "hpersist")
-                : NotifyFieldDeadline(context, key, *call->deadline_ms);
+  const auto change = [&](std::string_view field) {
+    if (call->persist) return key.PersistField(field);
+    return call->deadline_ms && ExpireField(context, &key, field, *call) >= kFieldIsUpdated;
+  };
+  if (!GetAndChangeFields(context, key, *call, HasPastDeadline(context, *call), change)) return;
+  call->persist ? key.Notify(KeyEventClass::kHash, "hpersist") : NotifyFieldDeadline(context, key, *call);
 }
 
 bool MaySetFields(CommandContext& context, const HashKey& key, const FieldCall& call) {
@@ -154,19 +161,20 @@ void HSetEx(CommandContext& context) {
   HashKey key = HashAt(context);
   if (!call || !IsHash(context, key)) return;
   if (!MaySetFields(context, key, *call)) return context.reply.Integer(0);
+  const bool deletes = HasPastDeadline(context, *call);
   VisitFieldsToSet(context, key, call->first, call->end, [&](size_t i) {
     if (call->keep_ttl) {
       key.SetKeepingDeadline(context.arg(i), context.arg(i + 1));
     } else {
       key.Set(context.arg(i), context.arg(i + 1));
     }
+    if (call->deadline_ms && !deletes) key.ExpireFieldAt(context.arg(i), *call->deadline_ms);
   });
   key.Notify(KeyEventClass::kHash, "hset");
   context.reply.Integer(1);
-  if (!call->deadline_ms) return;
-  VisitFieldsToSet(context, key, call->first, call->end,
-                   [&](size_t i) { ApplyFieldDeadline(context, &key, context.arg(i), *call->deadline_ms); });
-  NotifyFieldDeadline(context, key, *call->deadline_ms);
+  if (deletes)
+    VisitInRowOrder(context, call->first, call->end, 2, [&](size_t i) { key.Erase(context.arg(i)); });
+  if (call->deadline_ms) NotifyFieldDeadline(context, key, *call);
 }
 
 constexpr std::string_view kFieldsGiven = "O(N) with N fields given";

@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "commands/handlers/handler_support.h"
+#include "commands/handlers/row_order.h"
 #include "orrery/types/hash_type.h"
-#include "orrery/types/row_order.h"
 
 namespace orrery::commands {
 
@@ -26,14 +26,10 @@ void ReplyField(CommandContext& context, const types::HashKey& key, std::string_
 template <typename Visit>
 void VisitFieldsToSet(const CommandContext& context, const types::HashKey& key, size_t first, size_t end,
                       const Visit& visit) {
-  const size_t count = (end - first) / 2;
+  if (std::max<uint64_t>(key.Count(), (end - first) / 2) > types::kOrderedFieldsMax)
+    return VisitInRowOrder(context, first, end, 2, visit);
   // In a hash that may stay small, new fields take their places in the order of the arguments.
-  if (std::max<uint64_t>(key.Count(), count) <= types::kOrderedFieldsMax) {
-    for (size_t i = first; i < end; i += 2) visit(i);
-    return;
-  }
-  const auto field_at = [&](size_t n) { return context.arg(first + 2 * n); };
-  types::VisitInRowOrder(context.transaction, count, field_at, [&](size_t n) { visit(first + 2 * n); });
+  for (size_t i = first; i < end; i += 2) visit(i);
 }
 
 /// Older nodes would show expired fields. While the cluster has one, replies with an error and returns false.

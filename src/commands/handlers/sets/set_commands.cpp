@@ -30,7 +30,7 @@ void SAdd(CommandContext& context) {
   SetKey key = SetAt(context, 1);
   if (!IsSet(context, key)) return;
   int64_t added = 0;
-  VisitInRowOrder(context, 2, 1, [&](size_t i) { added += key.Insert(context.arg(i)) ? 1 : 0; });
+  VisitElementArgs(context, [&](std::string_view member) { added += key.Insert(member) ? 1 : 0; });
   if (added > 0) context.Notify(KeyEventClass::kSet, "sadd", context.arg(1));
   context.reply.Integer(added);
 }
@@ -39,7 +39,7 @@ void SRem(CommandContext& context) {
   SetKey key = SetAt(context, 1);
   if (!IsSet(context, key)) return;
   int64_t removed = 0;
-  VisitInRowOrder(context, 2, 1, [&](size_t i) { removed += key.Erase(context.arg(i)) ? 1 : 0; });
+  VisitElementArgs(context, [&](std::string_view member) { removed += key.Erase(member) ? 1 : 0; });
   if (removed > 0) NotifyRemoval(context, key, KeyEventClass::kSet, "srem");
   context.reply.Integer(removed);
 }

@@ -70,7 +70,7 @@ void ZRem(CommandContext& context) {
   ZsetKey key = ZsetAt(context, 1);
   if (!IsZset(context, key)) return;
   int64_t removed = 0;
-  VisitInRowOrder(context, 2, 1, [&](size_t i) { removed += key.Erase(context.arg(i)) ? 1 : 0; });
+  VisitElementArgs(context, [&](std::string_view member) { removed += key.Erase(member) ? 1 : 0; });
   if (removed > 0) NotifyRemoval(context, key, KeyEventClass::kSortedSet, "zrem");
   context.reply.Integer(removed);
 }

@@ -194,7 +194,7 @@ FieldEffect RunOne(CommandContext& context, const FieldOperation& operation, con
 // Makes one patch of each run of adjacent bytes. Empties *written on the way, because that takes long, too.
 void StoreBytes(const CommandContext& context, WrittenBytes* written, uint64_t size_min, StringKey* key) {
   std::string all;
-  all.reserve(written->size());
+  all.reserve(written->size());  // the patches point into it, so it must not move
   std::vector<StringKey::Patch> patches;
   while (!written->empty()) {
     const uint64_t offset = written->begin()->first;
