@@ -26,7 +26,10 @@ void AttemptLeader::Acquire(SlotId slot, Step::Kind kind) {
   Held& held = held_[slot];
   Request request = StepRequest(options_.session, slot, StepIn(held, kind));
   ++held.steps;
-  Send(std::move(request), [this](const StepReply&) { OnAcquired(); });
+  Send(std::move(request), [this, slot](const StepReply& reply) {
+    if (takes_guesses_) KeepStamp(slot, reply);
+    OnAcquired();
+  });
 }
 
 void AttemptLeader::OnAcquired() {

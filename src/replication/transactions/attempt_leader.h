@@ -145,6 +145,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   GuessPolicy::Trust TrustIn(const Request& request, const Held& held) const;
   void SendWithGuess(PendingPtr command, const Held& held, GuessPolicy::Trust trust, bool writes);
   void AskForStamp(SlotId slot, Held* held);
+  void KeepStamp(SlotId slot, const StepReply& reply);
   void OnGuess(Race* race, Response&& response);
   void OnRealReply(Race* race, StepReply&& reply);
   bool WaitsForProof(void (AttemptLeader::*finish)(std::string), std::string* reply);
