@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <numeric>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -16,13 +15,12 @@ namespace orrery::commands {
 using types::VisitInRowOrder;
 using types::WithBreaks;
 
-/// Returns the items of several collections in row order, with each name once. append(i, &items) adds the
-/// counts[i] items of a collection. join(&first, later) combines two items of one name. The memory is in
+/// Returns the items of several sources in row order, with each name once. append(source, &items) adds the
+/// source.Count() items of one. join(&first, later) combines two items of one name. The memory is in
 /// proportion to the result, however often a name comes.
-template <typename Item, typename Append, typename NameOf, typename Join>
-std::vector<Item> UniteInRowOrder(const storage::Transaction& transaction,
-                                  const std::vector<uint64_t>& counts, const Append& append,
-                                  const NameOf& name_of, const Join& join) {
+template <typename Item, typename Source, typename Append, typename NameOf, typename Join>
+std::vector<Item> UniteInRowOrder(const storage::Transaction& transaction, const std::vector<Source>& sources,
+                                  const Append& append, const NameOf& name_of, const Join& join) {
   std::vector<Item> items;
   const auto fold = [&] {
     std::vector<Item> united;
@@ -37,20 +35,26 @@ std::vector<Item> UniteInRowOrder(const storage::Transaction& transaction,
     items = std::move(united);
   };
   constexpr uint64_t kRoomMin = 65536;
-  uint64_t left = std::reduce(counts.begin(), counts.end());
-  for (size_t i = 0; i < counts.size(); left -= counts[i++]) {
-    if (items.size() + counts[i] > items.capacity()) {
+  uint64_t left = 0;
+  for (const Source& source : sources) {
+    left += source.Count();
+    transaction.MayTakeBreak();
+  }
+  for (const Source& source : sources) {
+    const uint64_t count = source.Count();
+    if (items.size() + count > items.capacity()) {
       fold();
       std::vector<Item> larger;
-      larger.reserve(items.size() +
-                     std::min(left, std::max<uint64_t>({items.size(), 3 * counts[i], kRoomMin})));
+      larger.reserve(items.size() + std::min(left, std::max<uint64_t>({items.size(), 3 * count, kRoomMin})));
       for (Item& item : items) {
         larger.push_back(std::move(item));
         transaction.MayTakeBreak();
       }
       items = std::move(larger);
     }
-    append(i, &items);
+    append(source, &items);
+    left -= count;
+    transaction.MayTakeBreak();
   }
   fold();
   return items;

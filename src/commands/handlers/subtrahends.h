@@ -27,6 +27,7 @@ class Subtrahends {
   /// The key must outlive this object.
   void Add(const types::CollectionKey& key) {
     constexpr uint64_t kSmallerBy = 4;
+    transaction_.MayTakeBreak();
     if (key.Count() > first_.Count() / kSmallerBy) return large_.push_back(&key);
     key.VisitShown({}, [this](std::string_view member, const auto&) {
       if (first_.Contains(member)) of_small_.emplace(member);

@@ -36,14 +36,15 @@ void VisitMembers(const SetKey& set, const Visit& visit) {
   set.VisitShown({}, [&](std::string_view member, const auto&) { return visit(member); });
 }
 
-const SetKey& Smallest(const std::vector<SetKey>& sets) {
-  return *std::ranges::min_element(sets, {}, &SetKey::Count);
+const SetKey& Smallest(const storage::Transaction& transaction, const std::vector<SetKey>& sets) {
+  size_t calls = 0;
+  return *std::ranges::min_element(sets, WithBreaks(transaction, &calls, std::less<>()), &SetKey::Count);
 }
 
 // Visits at most `limit` members; 0 means no limit. Walks only the smallest set. Returns how many it visited.
 template <typename Visit>
-uint64_t VisitIntersection(const std::vector<SetKey>& sets, uint64_t limit, const Visit& visit) {
-  const SetKey& smallest = Smallest(sets);
+uint64_t VisitIntersection(const std::vector<SetKey>& sets, const SetKey& smallest, uint64_t limit,
+                           const Visit& visit) {
   uint64_t count = 0;
   VisitMembers(smallest, [&](std::string_view member) {
     const auto has_it = [&](const SetKey& set) { return &set == &smallest || set.Contains(member); };
@@ -55,24 +56,23 @@ uint64_t VisitIntersection(const std::vector<SetKey>& sets, uint64_t limit, cons
 }
 
 // This and SetDifference reserve what they may need, because a vector grows in steps that take no breaks.
-Members SetIntersection(const std::vector<SetKey>& sets) {
+Members SetIntersection(const storage::Transaction& transaction, const std::vector<SetKey>& sets) {
+  const SetKey& smallest = Smallest(transaction, sets);
   Members members;
-  members.reserve(Smallest(sets).Count());
-  VisitIntersection(sets, 0, [&](std::string_view member) { members.emplace_back(member); });
+  members.reserve(smallest.Count());
+  VisitIntersection(sets, smallest, 0, [&](std::string_view member) { members.emplace_back(member); });
   return members;
 }
 
 Members SetUnion(const storage::Transaction& transaction, const std::vector<SetKey>& sets) {
-  std::vector<uint64_t> counts(sets.size());
-  std::ranges::transform(sets, counts.begin(), &SetKey::Count);
-  const auto append = [&](size_t i, Members* members) {
-    VisitMembers(sets[i], [&](std::string_view member) {
+  const auto append = [&](const SetKey& set, Members* members) {
+    VisitMembers(set, [&](std::string_view member) {
       members->emplace_back(member);
       return true;
     });
   };
   const auto name_of = [](const std::string& member) { return std::string_view(member); };
-  return UniteInRowOrder<std::string>(transaction, counts, append, name_of, [](auto*, const auto&) {});
+  return UniteInRowOrder<std::string>(transaction, sets, append, name_of, [](auto*, const auto&) {});
 }
 
 Members SetDifference(const storage::Transaction& transaction, const std::vector<SetKey>& sets) {
@@ -91,7 +91,7 @@ enum class SetAlgebra : uint8_t { kInter, kUnion, kDiff };
 
 Members CombineSets(const storage::Transaction& transaction, SetAlgebra algebra,
                     const std::vector<SetKey>& sets) {
-  if (algebra == SetAlgebra::kInter) return SetIntersection(sets);
+  if (algebra == SetAlgebra::kInter) return SetIntersection(transaction, sets);
   return algebra == SetAlgebra::kUnion ? SetUnion(transaction, sets) : SetDifference(transaction, sets);
 }
 
@@ -135,8 +135,10 @@ void SInterCard(CommandContext& context) {
   const auto [limit, error] = ParseCountLimit(ViewsOf(context.request.args).subspan(end));
   if (!error.empty()) return context.reply.Error(error);
   const auto sets = SetsAt(context, 2, end);
-  if (sets)
-    context.reply.Integer(static_cast<int64_t>(VisitIntersection(*sets, limit, [](std::string_view) {})));
+  if (!sets) return;
+  const SetKey& smallest = Smallest(context.transaction, *sets);
+  context.reply.Integer(
+      static_cast<int64_t>(VisitIntersection(*sets, smallest, limit, [](std::string_view) {})));
 }
 
 }  // namespace

@@ -34,6 +34,7 @@ struct Source {
   double weight = 1;
   bool ignores_scores = false;  // AGGREGATE COUNT
 
+  uint64_t Count() const { return key.Count(); }
   double ScoreIn(const Row& row) const {
     return key.own_type() == KeyType::kZset && !ignores_scores ? types::ShowScore(row) : 1.0;
   }
@@ -139,7 +140,7 @@ void SortBySize(const storage::Transaction& transaction, std::vector<Source>* so
   std::vector<std::pair<uint64_t, size_t>> order;  // a Source is slow to move
   order.reserve(sources->size());
   for (size_t i = 0; i < sources->size(); ++i, transaction.MayTakeBreak())
-    order.emplace_back((*sources)[i].key.Count(), i);
+    order.emplace_back((*sources)[i].Count(), i);
   if (std::ranges::is_sorted(order)) return;
   size_t calls = 0;
   std::sort(order.begin(), order.end(), WithBreaks(transaction, &calls, std::less<>()));
@@ -151,11 +152,7 @@ void SortBySize(const storage::Transaction& transaction, std::vector<Source>* so
 }
 
 ScoredMembers Union(const storage::Transaction& transaction, const Call& call) {
-  std::vector<uint64_t> counts(call.sources.size());
-  std::ranges::transform(call.sources, counts.begin(),
-                         [](const Source& source) { return source.key.Count(); });
-  const auto append = [&](size_t i, ScoredMembers* members) {
-    const Source& source = call.sources[i];
+  const auto append = [&](const Source& source, ScoredMembers* members) {
     source.key.Visit({}, [&](std::string_view member, const Row& row) {
       members->push_back({std::string(member), NanToZero(source.WeightedIn(row))});
       return true;
@@ -165,7 +162,7 @@ ScoredMembers Union(const storage::Transaction& transaction, const Call& call) {
   const auto join = [&](ScoredMember* first, const ScoredMember& later) {
     first->score = Aggregated(call.aggregate, first->score, later.score);
   };
-  return UniteInRowOrder<ScoredMember>(transaction, counts, append, name_of, join);
+  return UniteInRowOrder<ScoredMember>(transaction, call.sources, append, name_of, join);
 }
 
 // nullopt: another source lacks the member.
@@ -195,7 +192,7 @@ uint64_t VisitCommonMembers(const Call& call, const Visit& visit) {
 // This and Difference reserve what they may need, because a vector grows in steps that take no breaks.
 ScoredMembers Intersection(const Call& call) {
   ScoredMembers members;
-  members.reserve(call.sources.front().key.Count());
+  members.reserve(call.sources.front().Count());
   VisitCommonMembers(
       call, [&](std::string_view member, double score) { members.push_back({std::string(member), score}); });
   return members;
@@ -206,7 +203,7 @@ ScoredMembers Difference(const storage::Transaction& transaction, const Call& ca
   Subtrahends others(transaction, first.key);
   for (size_t i = 1; i < call.sources.size(); ++i) others.Add(call.sources[i].key);
   ScoredMembers members;
-  members.reserve(first.key.Count());
+  members.reserve(first.Count());
   first.key.Visit({}, [&](std::string_view member, const Row& row) {
     if (!others.Contains(member)) members.push_back({std::string(member), first.ScoreIn(row)});
     return true;
