@@ -18,7 +18,7 @@ orrery_module(storage
     rocks/rocks_row_store.cpp rocks/work_thread.cpp
     rocks/damage/guarded_iterator.cpp rocks/damage/read_only_database.cpp rocks/damage/rocks_rescue.cpp
     rocks/damage/rocks_salvage.cpp rocks/damage/rocks_scrubber.cpp
-    rocks/log/log_checksum.cpp rocks/log/log_files.cpp
+    rocks/log/flush_pacer.cpp rocks/log/log_checksum.cpp rocks/log/log_files.cpp
     rocks/space/compaction_guard.cpp rocks/space/disk_space.cpp rocks/space/journal_cleaner.cpp
     rocks/space/compaction_pauser.cpp rocks/space/range_deletion_cleaner.cpp
     rocks/space/rocks_compaction.cpp rocks/space/rocks_wipe.cpp rocks/space/space_reclaimer.cpp

@@ -11,6 +11,7 @@ orrery_test(storage_test
     change_order_test.cpp
     entry_table_test.cpp
     faulty_file_system.cpp
+    flush_pacer_test.cpp
     guarded_iterator_test.cpp
     hint_store_test.cpp
     deleted_ranges_test.cpp

@@ -10,6 +10,7 @@
 
 #include "orrery/storage/disk_space.h"
 #include "storage/rocks/damage/rocks_rescue.h"
+#include "storage/rocks/log/flush_pacer.h"
 #include "storage/rocks/rocks_status.h"
 
 namespace orrery::storage {
@@ -93,6 +94,8 @@ Result<std::shared_ptr<RocksInstance>> RocksInstance::Open(
       std::make_unique<LogFiles>(instance->compaction_guard_->Wrap(env->GetFileSystem()), options.path);
   rocksdb::DBOptions db_options = MakeDbOptions(options, statistics);
   db_options.env = instance->logs_->env();
+  db_options.rate_limiter =
+      std::make_shared<FlushPacer>([logs = instance->logs_.get()] { return logs->appended_bytes(); });
   db_options.listeners = {instance->compaction_guard_, instance->journal_cleaner_,
                           std::make_shared<DamageListener>(options)};
   auto families = MakeFamilies(options, block_cache);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <chrono>
 #include <functional>
 #include <mutex>
 #include <string>
@@ -10,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "storage/rocks/log/steady_time.h"
 #include "storage/rocks/log/sync_pace.h"
 #include "storage/rocks/log/unseen_lifetime.h"
 #include "storage/rocks/work_thread.h"
@@ -23,11 +23,6 @@ using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 using rocksdb::Slice;
-
-uint64_t SteadyUs() {
-  return static_cast<uint64_t>(std::chrono::steady_clock::now().time_since_epoch() /
-                               std::chrono::microseconds(1));
-}
 
 }  // namespace
 
@@ -67,6 +62,7 @@ struct LogFiles::State {
   std::shared_ptr<rocksdb::FileSystem> files;
   std::string directory;
   std::atomic<uint64_t> sync_count = 0;
+  std::atomic<uint64_t> appended_bytes = 0;
 
   std::mutex sync_mutex;  // one Sync at a time, or a second could end before the new names are on the disk
   std::mutex mutex;       // guards the three members below
@@ -122,7 +118,9 @@ class LogFiles::File final : public FSWritableFile {
   IOStatus Append(const Slice& data, const IOOptions& options, IODebugContext* debug) override {
     const Use use(lifetime_);
     IOStatus appended = log_->file->Append(data, options, debug);
-    if (appended.ok()) log_->appended.fetch_add(data.size(), std::memory_order_release);
+    if (!appended.ok()) return appended;
+    log_->appended.fetch_add(data.size(), std::memory_order_release);
+    state_->appended_bytes.fetch_add(data.size(), std::memory_order_relaxed);
     return appended;
   }
   IOStatus Append(const Slice& data, const IOOptions& options,
@@ -265,6 +263,10 @@ bool LogFiles::has_logs() const {
 
 uint64_t LogFiles::sync_count() const {
   return state_->sync_count.load(std::memory_order_relaxed);
+}
+
+uint64_t LogFiles::appended_bytes() const {
+  return state_->appended_bytes.load(std::memory_order_relaxed);
 }
 
 }  // namespace orrery::storage

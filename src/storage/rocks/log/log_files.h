@@ -35,6 +35,8 @@ class LogFiles {
   bool has_logs() const;
   /// How often a log was synced, by Sync or by RocksDB.
   uint64_t sync_count() const;
+  /// How much was appended to all logs.
+  uint64_t appended_bytes() const;
 
  private:
   class File;
