@@ -11,6 +11,10 @@ class FlushPacerTest : public testing::Test {
  protected:
   static constexpr uint64_t kMb = 1'000'000;
 
+  FlushPacerTest() {
+    pacer_.Start([this] { return demand_; });
+  }
+
   /// The milliseconds that a flush takes while the log grows at this rate. Unpaced, it writes 1 GB a second.
   double FlushMs(uint64_t flushed_mb, uint64_t logged_mb_per_second) {
     constexpr uint64_t kWriteBytes = 50'000, kWriteUs = 50;
@@ -18,14 +22,14 @@ class FlushPacerTest : public testing::Test {
     for (uint64_t written = 0; written < flushed_mb * kMb; written += kWriteBytes) {
       const uint64_t took_us = pacer_.PauseUs(kWriteBytes, now_us_) + kWriteUs;
       now_us_ += took_us;
-      logged_ += took_us * logged_mb_per_second;
+      demand_.logged_bytes += took_us * logged_mb_per_second;
     }
     return static_cast<double>(now_us_ - start_us) / 1000;
   }
 
   uint64_t now_us_ = 1'000'000;
-  uint64_t logged_ = 0;
-  FlushPacer pacer_{[this] { return logged_; }};
+  FlushPacer::Demand demand_;
+  FlushPacer pacer_;
 };
 
 TEST_F(FlushPacerTest, IdleNodeFlushesAtFullSpeed) {
@@ -37,6 +41,20 @@ TEST_F(FlushPacerTest, FlushStaysAheadOfTheLog) {
   EXPECT_NEAR(FlushMs(100, 1), 5000, 50) << "the least rate";
   EXPECT_NEAR(FlushMs(100, 25), 1000, 50);
   EXPECT_NEAR(FlushMs(100, 500), 100, 50);
+}
+
+TEST_F(FlushPacerTest, FlushStaysAheadOfRareLargeWrites) {
+  FlushMs(50, 1);
+  for (int i = 0; i < 10; ++i) {
+    demand_.logged_bytes += 16 * kMb;
+    EXPECT_LT(FlushMs(64, 1), 100);
+  }
+}
+
+TEST_F(FlushPacerTest, UrgentFlushGoesAtFullSpeed) {
+  FlushMs(50, 1);
+  demand_.is_urgent = true;
+  EXPECT_NEAR(FlushMs(100, 1), 100, 50);
 }
 
 TEST_F(FlushPacerTest, PausesEndSoonAfterTheWrites) {

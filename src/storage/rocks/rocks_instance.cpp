@@ -10,7 +10,6 @@
 
 #include "orrery/storage/disk_space.h"
 #include "storage/rocks/damage/rocks_rescue.h"
-#include "storage/rocks/log/flush_pacer.h"
 #include "storage/rocks/rocks_status.h"
 
 namespace orrery::storage {
@@ -94,8 +93,7 @@ Result<std::shared_ptr<RocksInstance>> RocksInstance::Open(
       std::make_unique<LogFiles>(instance->compaction_guard_->Wrap(env->GetFileSystem()), options.path);
   rocksdb::DBOptions db_options = MakeDbOptions(options, statistics);
   db_options.env = instance->logs_->env();
-  db_options.rate_limiter =
-      std::make_shared<FlushPacer>([logs = instance->logs_.get()] { return logs->appended_bytes(); });
+  db_options.rate_limiter = instance->flush_pacer_;
   db_options.listeners = {instance->compaction_guard_, instance->journal_cleaner_,
                           std::make_shared<DamageListener>(options)};
   auto families = MakeFamilies(options, block_cache);
@@ -115,11 +113,16 @@ Result<std::shared_ptr<RocksInstance>> RocksInstance::Open(
   if (!instance->logs_->has_logs()) return Status::IoError("the write-ahead log is not in " + options.path);
   std::copy_n(instance->all_families_.begin(), kTableCount, instance->families_.begin());
   instance->journal_cleaner_->Start(instance.get());
+  instance->flush_pacer_->Start([self = instance.get()] {
+    return FlushPacer::Demand{self->logs_->appended_bytes(),
+                              self->awaited_flushes_ > 0 || self->AreFlushesBehind()};
+  });
   return instance;
 }
 
 RocksInstance::~RocksInstance() {
   if (db_ == nullptr) return;
+  flush_pacer_->Stop();
   journal_cleaner_->Stop();
   // Errors are ignored: nobody can react to them, and commits that are not synced were not
   // promised to survive.
@@ -177,7 +180,10 @@ Status RocksInstance::SyncWal() {
 
 Status RocksInstance::Flush() {
   if (flushes_wait_) return Status::Full("the disk has no room for a flush");
-  return FromRocks(db_->Flush(rocksdb::FlushOptions(), all_families_), "flush");
+  ++awaited_flushes_;
+  const rocksdb::Status flushed = db_->Flush(rocksdb::FlushOptions(), all_families_);
+  --awaited_flushes_;
+  return FromRocks(flushed, "flush");
 }
 
 // The size of the memtables would be far too high after many deletions, so this walks them.

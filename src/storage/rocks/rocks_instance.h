@@ -15,6 +15,7 @@
 
 #include "orrery/storage/rocks_database.h"
 #include "storage/rocks/insert_hint.h"
+#include "storage/rocks/log/flush_pacer.h"
 #include "storage/rocks/log/log_files.h"
 #include "storage/rocks/rocks_options.h"
 #include "storage/rocks/rocks_status.h"
@@ -113,6 +114,7 @@ class RocksInstance {
   const std::shared_ptr<CompactionGuard> compaction_guard_;
   const std::shared_ptr<InsertHint> insert_hint_ = std::make_shared<InsertHint>();
   const std::shared_ptr<JournalCleaner> journal_cleaner_ = std::make_shared<JournalCleaner>();
+  const std::shared_ptr<FlushPacer> flush_pacer_ = std::make_shared<FlushPacer>();
   std::unique_ptr<LogFiles> logs_;
   std::unique_ptr<rocksdb::DB> db_;
   std::array<rocksdb::ColumnFamilyHandle*, kTableCount> families_{};
@@ -122,6 +124,7 @@ class RocksInstance {
   std::atomic<uint64_t> range_deletions_written_ = 0;
   DeadBytes dead_bytes_;
   std::atomic<bool> flushes_wait_;
+  std::atomic<int> awaited_flushes_ = 0;
   std::atomic<uint64_t> none_among_first_ = UINT64_MAX;
   std::function<void()> on_corruption_;
   std::atomic<bool> corruption_told_ = false;

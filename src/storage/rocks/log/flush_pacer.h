@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <functional>
 #include <mutex>
-#include <utility>
 
 namespace orrery::storage {
 
@@ -16,8 +15,14 @@ namespace orrery::storage {
 /// RocksDB's own limiter has a fixed rate, or adapts it over minutes. That would stall a burst of writes.
 class FlushPacer final : public rocksdb::RateLimiter {
  public:
-  /// logged_bytes: returns how much was appended to the logs so far.
-  explicit FlushPacer(std::function<uint64_t()> logged_bytes) : logged_bytes_(std::move(logged_bytes)) {}
+  struct Demand {
+    uint64_t logged_bytes = 0;  ///< in all logs so far
+    bool is_urgent = false;     ///< somebody waits for the flushes
+  };
+
+  /// Flushes are paced only between these calls. `look` runs on the threads of flushes.
+  void Start(std::function<Demand()> look);
+  void Stop() { Start(nullptr); }
 
   /// How long a flush waits before it writes so many bytes. It does not wait while the log stands still.
   uint64_t PauseUs(uint64_t bytes, uint64_t now_us);
@@ -33,11 +38,14 @@ class FlushPacer final : public rocksdb::RateLimiter {
   int64_t GetTotalRequests(rocksdb::Env::IOPriority /*priority*/) const override { return 0; }
 
  private:
-  const std::function<uint64_t()> logged_bytes_;
+  void BeginWindow(uint64_t now_us);
+
   std::mutex mutex_;  // guards the members below
+  std::function<Demand()> look_;
   uint64_t window_start_us_ = 0;
   uint64_t logged_before_window_ = 0;
-  uint64_t bytes_per_ms_ = 0;  ///< 0: no limit
+  uint64_t bytes_per_ms_ = 0;
+  bool is_pacing_ = false;
   uint64_t next_write_us_ = 0;
 };
 
