@@ -17,20 +17,20 @@ class FlushPacer final : public rocksdb::RateLimiter {
  public:
   struct Demand {
     uint64_t logged_bytes = 0;  ///< in all logs so far
-    bool is_urgent = false;     ///< somebody waits for the flushes
+    bool is_urgent = false;     ///< memtables pile up, or a caller waits
   };
 
   /// Flushes are paced only between these calls. `look` runs on the threads of flushes.
   void Start(std::function<Demand()> look);
   void Stop() { Start(nullptr); }
 
-  /// How long a flush waits before it writes so many bytes. It does not wait while the log stands still.
+  /// How long a flush waits before it writes these bytes. It does not wait while the log stands still.
   uint64_t PauseUs(uint64_t bytes, uint64_t now_us);
 
   using RateLimiter::Request;
   void Request(int64_t bytes, rocksdb::Env::IOPriority priority) override;
 
-  // The rate is not set from outside, and nobody reads the totals.
+  // Orrery neither sets the rate nor reads the totals.
   void SetBytesPerSecond(int64_t /*rate*/) override {}
   int64_t GetBytesPerSecond() const override { return INT32_MAX; }
   int64_t GetSingleBurstBytes() const override { return int64_t{1} << 20; }
