@@ -57,6 +57,15 @@ TEST_F(FlushPacerTest, UrgentFlushGoesAtFullSpeed) {
   EXPECT_NEAR(FlushMs(100, 1), 100, 50);
 }
 
+TEST_F(FlushPacerTest, AwaitedFlushGoesAtFullSpeed) {
+  FlushMs(50, 1);
+  {
+    const FlushPacer::Waiter waiter(&pacer_);
+    EXPECT_NEAR(FlushMs(100, 1), 100, 50);
+  }
+  EXPECT_GT(FlushMs(100, 1), 1000);
+}
+
 TEST_F(FlushPacerTest, PausesEndSoonAfterTheWrites) {
   FlushMs(50, 1);
   EXPECT_NEAR(FlushMs(100, 0), 100, 50);

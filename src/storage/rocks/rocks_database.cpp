@@ -1,7 +1,6 @@
 #include "orrery/storage/rocks_database.h"
 
 #include <rocksdb/env.h>
-#include <rocksdb/utilities/checkpoint.h>
 
 #include <filesystem>
 #include <system_error>
@@ -62,11 +61,7 @@ std::unique_ptr<RowStore> RocksDatabase::OpenShard(RowStoreOptions options) {
 }
 
 Status RocksDatabase::Checkpoint(const std::string& path) {
-  rocksdb::Checkpoint* raw = nullptr;
-  const rocksdb::Status made = rocksdb::Checkpoint::Create(&engine_->instance()->db(), &raw);
-  const std::unique_ptr<rocksdb::Checkpoint> checkpoint(raw);
-  if (!made.ok()) return FromRocks(made, "checkpoint");
-  return FromRocks(checkpoint->CreateCheckpoint(path), "checkpoint to " + path);
+  return engine_->instance()->Checkpoint(path);
 }
 
 Status RocksDatabase::Flush() {

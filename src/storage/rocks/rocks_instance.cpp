@@ -1,6 +1,7 @@
 #include "storage/rocks/rocks_instance.h"
 
 #include <rocksdb/listener.h>
+#include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/write_buffer_manager.h>
 
 #include <algorithm>
@@ -114,8 +115,7 @@ Result<std::shared_ptr<RocksInstance>> RocksInstance::Open(
   std::copy_n(instance->all_families_.begin(), kTableCount, instance->families_.begin());
   instance->journal_cleaner_->Start(instance.get());
   instance->flush_pacer_->Start([self = instance.get()] {
-    return FlushPacer::Demand{self->logs_->appended_bytes(),
-                              self->awaited_flushes_ > 0 || self->AreFlushesBehind()};
+    return FlushPacer::Demand{self->logs_->appended_bytes(), self->AreFlushesBehind()};
   });
   return instance;
 }
@@ -180,10 +180,17 @@ Status RocksInstance::SyncWal() {
 
 Status RocksInstance::Flush() {
   if (flushes_wait_) return Status::Full("the disk has no room for a flush");
-  ++awaited_flushes_;
-  const rocksdb::Status flushed = db_->Flush(rocksdb::FlushOptions(), all_families_);
-  --awaited_flushes_;
-  return FromRocks(flushed, "flush");
+  const FlushPacer::Waiter waiter(flush_pacer_.get());
+  return FromRocks(db_->Flush(rocksdb::FlushOptions(), all_families_), "flush");
+}
+
+Status RocksInstance::Checkpoint(const std::string& path) {
+  rocksdb::Checkpoint* raw = nullptr;
+  const rocksdb::Status made = rocksdb::Checkpoint::Create(db_.get(), &raw);
+  const std::unique_ptr<rocksdb::Checkpoint> checkpoint(raw);
+  if (!made.ok()) return FromRocks(made, "checkpoint");
+  const FlushPacer::Waiter waiter(flush_pacer_.get());
+  return FromRocks(checkpoint->CreateCheckpoint(path), "checkpoint to " + path);
 }
 
 // The size of the memtables would be far too high after many deletions, so this walks them.

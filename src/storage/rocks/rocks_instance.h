@@ -60,6 +60,8 @@ class RocksInstance {
   uint64_t sync_count() const { return logs_->sync_count(); }
   /// Fails with kFull while flushes wait.
   Status Flush();
+  /// See RocksDatabase.
+  Status Checkpoint(const std::string& path);
 
   /// As of the opening.
   const StepSizes& sizes() const { return sizes_; }
@@ -124,7 +126,6 @@ class RocksInstance {
   std::atomic<uint64_t> range_deletions_written_ = 0;
   DeadBytes dead_bytes_;
   std::atomic<bool> flushes_wait_;
-  std::atomic<int> awaited_flushes_ = 0;
   std::atomic<uint64_t> none_among_first_ = UINT64_MAX;
   std::function<void()> on_corruption_;
   std::atomic<bool> corruption_told_ = false;

@@ -36,7 +36,7 @@ uint64_t FlushPacer::PauseUs(uint64_t bytes, uint64_t now_us) {
   const std::lock_guard lock(mutex_);
   if (!look_) return 0;
   if (now_us >= window_start_us_ + kWindowUs) BeginWindow(now_us);
-  if (!is_pacing_) return 0;
+  if (!is_pacing_ || waiters_ > 0) return 0;
   const uint64_t start_us = std::max(next_write_us_, now_us);
   next_write_us_ = start_us + bytes * 1000 / bytes_per_ms_;
   return start_us - now_us;

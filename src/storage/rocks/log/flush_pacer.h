@@ -2,6 +2,7 @@
 
 #include <rocksdb/rate_limiter.h>
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <mutex>
@@ -17,7 +18,18 @@ class FlushPacer final : public rocksdb::RateLimiter {
  public:
   struct Demand {
     uint64_t logged_bytes = 0;  ///< in all logs so far
-    bool is_urgent = false;     ///< memtables pile up, or a caller waits
+    bool is_urgent = false;     ///< memtables pile up
+  };
+  /// Stands for a caller that waits for a flush. While one exists, all flushes go at full speed.
+  class Waiter {
+   public:
+    explicit Waiter(FlushPacer* pacer) : pacer_(*pacer) { ++pacer_.waiters_; }
+    ~Waiter() { --pacer_.waiters_; }
+    Waiter(const Waiter&) = delete;
+    Waiter& operator=(const Waiter&) = delete;
+
+   private:
+    FlushPacer& pacer_;
   };
 
   /// Flushes are paced only between these calls. `look` runs on the threads of flushes.
@@ -40,6 +52,7 @@ class FlushPacer final : public rocksdb::RateLimiter {
  private:
   void BeginWindow(uint64_t now_us);
 
+  std::atomic<int> waiters_ = 0;
   std::mutex mutex_;  // guards the members below
   std::function<Demand()> look_;
   uint64_t window_start_us_ = 0;
