@@ -52,7 +52,7 @@ void AttemptLeader::SendWithGuess(PendingPtr command, const Held& held, GuessPol
 
 // No step may follow a last one, and that ends the guesses.
 void AttemptLeader::AskForStamp(SlotId slot, Held* held) {
-  if (!takes_guesses_ || held->stamp || std::exchange(held->has_asked_for_stamp, true)) return;
+  if (!takes_guesses_ || std::exchange(held->has_asked_for_stamp, true)) return;
   Request request = StepRequest(options_.session, slot, StepIn(*held, Step::Kind::kRun));
   ++held->steps;
   Bundle(std::move(request), [this, slot](const StepReply& reply) { KeepStamp(slot, reply); });

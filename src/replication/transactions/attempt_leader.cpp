@@ -26,6 +26,7 @@ void AttemptLeader::Acquire(SlotId slot, Step::Kind kind) {
   Held& held = held_[slot];
   Request request = StepRequest(options_.session, slot, StepIn(held, kind));
   ++held.steps;
+  held.has_asked_for_stamp = true;
   Send(std::move(request), [this, slot](const StepReply& reply) {
     if (takes_guesses_) KeepStamp(slot, reply);
     OnAcquired();

@@ -95,8 +95,8 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     size_t bytes = 0;              ///< of its changes
     bool changed = false;
     bool is_guessed_to_change = false;
-    bool gets_guesses = true;  ///< false: our copy has missed a command
-    bool has_asked_for_stamp = false;
+    bool gets_guesses = true;          ///< false: our copy has missed a command
+    bool has_asked_for_stamp = false;  ///< the step that acquires a slot asks, too
     bool was_missed_by_release = false;
     std::shared_ptr<const HoldStamp> stamp;  ///< for its guesses
     std::string part;                        ///< set once prepared
