@@ -110,6 +110,8 @@ template <typename Change>
 bool GetAndChangeFields(CommandContext& context, const HashKey& key, const FieldCall& call, bool deletes,
                         const Change& change) {
   const auto field_at = [&](size_t n) { return context.arg(call.first + n); };
+  context.reply.Array(call.size());
+  if (call.size() == 1) return ReplyField(context, key, field_at(0)), change(field_at(0));
   std::vector<std::string_view> distinct;
   distinct.reserve(call.size());
   std::vector<bool> is_gone(call.size());
@@ -118,7 +120,6 @@ bool GetAndChangeFields(CommandContext& context, const HashKey& key, const Field
     if (distinct.empty() || distinct.back() != field_at(n)) return distinct.push_back(field_at(n));
     is_gone[n] = deletes;
   });
-  context.reply.Array(call.size());
   for (size_t n = 0; n < call.size(); ++n, context.transaction.MayTakeBreak())
     is_gone[n] ? context.reply.Null() : ReplyField(context, key, field_at(n));
   bool changed = false;
