@@ -19,9 +19,10 @@ void BlockingOperation::Start(const CommandSpec& spec, Args args, std::shared_pt
       ParseBlockingTimeout(args[spec.timeout_arg != 0 ? spec.timeout_arg : args.size() - 1]);
   may_wait_ = timeout.error.empty();
   std::vector<SlotId> slots;
-  for (const std::string& key : call_->keys()) {
-    const SlotId slot = SlotOf(key);
-    Keys& keys = keys_[slot];
+  SlotFinder finder;
+  for (const std::string_view key : call_->keys()) {
+    const SlotId slot = finder.Of(key);
+    ArgViews& keys = keys_[slot];
     if (keys.empty()) slots.push_back(slot);
     keys.push_back(key);
   }
@@ -34,10 +35,10 @@ void BlockingOperation::Start(const CommandSpec& spec, Args args, std::shared_pt
 }
 
 void BlockingOperation::OnReady(SlotId slot, const std::string& key) {
-  is_abandoned() ? Conclude(NullReply()) : Take(slot, {key});
+  is_abandoned() ? Conclude(NullReply()) : Take(slot, ArgViews{key});
 }
 
-void BlockingOperation::Take(SlotId slot, const Keys& keys) {
+void BlockingOperation::Take(SlotId slot, Args keys) {
   if (may_wait_ && call_->moves_across_slots()) return Move();
   Submit(call_->RequestFor(session(), slot, keys, place()),
          [this](replication::Response response) { OnTried(TakeReply(std::move(response))); });
@@ -46,14 +47,13 @@ void BlockingOperation::Take(SlotId slot, const Keys& keys) {
 // Moves an element between two slots. A woken client keeps the source reserved through all three steps, so
 // that no other blocked client gets the same element.
 void BlockingOperation::Move() {
-  const std::vector<std::string_view> args = call_->Arguments();
   const auto start = [own_place = has_waited() ? std::string() : place()](
                          DispatchEnvironment* inside, const CommandCall& call, const SessionOptions& options,
                          Dispatcher::Done done) {
     std::make_shared<GatherOperation>(inside, options, std::move(done))
         ->Start(*call.spec, call.args, SplitBySlot(*call.spec, call.args), own_place);
   };
-  RunAcrossSlots(&environment(), {&call_->spec(), args}, session(), start,
+  RunAcrossSlots(&environment(), {&call_->spec(), call_->args()}, session(), start,
                  [this, alive = shared_from_this()](std::string reply) {
                    if (finished()) return;
                    if (has_waited() && !IsNull(reply)) Leave();

@@ -23,9 +23,7 @@ class BlockingOperation final : public WaitingOperation {
   void Start(const CommandSpec& spec, Args args, std::shared_ptr<BlockedCall> blocked);
 
  private:
-  using Keys = PopCall::Keys;
-
-  void Take(SlotId slot, const Keys& keys);
+  void Take(SlotId slot, Args keys);
   void Move();
   void OnTried(std::string reply);
   bool KeepsWaitingAfter(std::string_view error) const;
@@ -35,7 +33,7 @@ class BlockingOperation final : public WaitingOperation {
   std::shared_ptr<const PopCall> call_;
   /// False if the timeout is invalid. The handler reports that, so errors come in the same order as in Redis.
   bool may_wait_ = true;
-  std::map<SlotId, Keys> keys_;  ///< each slot has them in the order of the arguments
+  std::map<SlotId, ArgViews> keys_;  ///< each slot has them in the order of the arguments
 };
 
 }  // namespace orrery::commands

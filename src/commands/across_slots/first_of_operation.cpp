@@ -12,10 +12,11 @@ void FirstOfOperation::Start(std::shared_ptr<const PopCall> call, std::string pl
   call_ = std::move(call);
   place_ = std::move(place);
   blocked_ = std::move(blocked);
-  for (const std::string& key : call_->keys()) {
+  for (const std::string_view& key : call_->keys()) {
     const SlotId slot = SlotOf(key);
-    if (runs_.empty() || runs_.back().slot != slot) runs_.push_back({slot});
-    runs_.back().keys.push_back(key);
+    if (runs_.empty() || runs_.back().slot != slot) runs_.push_back({slot, {&key, 0}});
+    Args& keys = runs_.back().keys;
+    keys = {keys.data(), keys.size() + 1};
   }
   Pop();
 }
@@ -58,7 +59,7 @@ void FirstOfOperation::Probe(size_t runs) {
     run.state = Run::State::kProbing;
     ++unanswered_probes_;
     replication::Request request = NewRequest(run.slot);
-    BuildCount({run.keys.begin(), run.keys.end()}, &request);
+    BuildCount(run.keys, &request);
     Submit(std::move(request), [this, &run](replication::Response response) {
       const std::vector<uint64_t> counts = ParseCountReply(TakeReply(std::move(response)));
       const bool is_empty = !counts.empty() && std::ranges::max(counts) == 0;

@@ -27,7 +27,7 @@ class FirstOfOperation final : public Operation {
     enum class State : uint8_t { kUnknown, kProbing, kEmpty, kWorthATry };
 
     SlotId slot = 0;
-    PopCall::Keys keys = {};
+    Args keys = {};
     State state = State::kUnknown;
   };
 

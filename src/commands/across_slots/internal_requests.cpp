@@ -128,7 +128,7 @@ std::optional<std::vector<std::string_view>> ParseTexts(std::string_view reply) 
   return texts.size() == array->count ? std::optional(std::move(texts)) : std::nullopt;
 }
 
-void BuildCount(const std::vector<std::string_view>& keys, Request* request) {
+void BuildCount(std::span<const std::string_view> keys, Request* request) {
   BeginInternalRequest(InternalRequest::kCount, request);
   AppendAll(keys, request);
 }
@@ -193,10 +193,10 @@ void BuildDigest(Request* request) {
   BeginInternalRequest(InternalRequest::kDigestSlot, request);
 }
 
-void BuildReady(std::string_view type, const std::vector<std::string>& keys, Request* request) {
+void BuildReady(std::string_view type, std::span<const std::string_view> keys, Request* request) {
   BeginInternalRequest(InternalRequest::kReady, request);
   request->args.Append(type);
-  for (const std::string& key : keys) request->args.Append(key);
+  AppendAll(keys, request);
 }
 
 std::optional<std::string> ParseReadyReply(std::string_view reply) {

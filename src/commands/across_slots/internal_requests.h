@@ -55,7 +55,7 @@ void BeginSortPage(std::span<const std::string_view> command, replication::Reque
 std::optional<std::vector<std::string_view>> ParseTexts(std::string_view reply);
 
 /// Asks for the number of elements of each key.
-void BuildCount(const std::vector<std::string_view>& keys, replication::Request* request);
+void BuildCount(std::span<const std::string_view> keys, replication::Request* request);
 /// Has fewer numbers if the reply is malformed.
 std::vector<uint64_t> ParseCountReply(std::string_view reply);
 
@@ -90,7 +90,7 @@ void BuildDigest(replication::Request* request);
 
 /// Waits until one of the keys holds a value of the given type. The keys must be in the request's slot, and
 /// the caller must set the request's place.
-void BuildReady(std::string_view type, const std::vector<std::string>& keys, replication::Request* request);
+void BuildReady(std::string_view type, std::span<const std::string_view> keys, replication::Request* request);
 /// Returns the ready key, or nullopt if the reply is malformed.
 std::optional<std::string> ParseReadyReply(std::string_view reply);
 /// Cancels the blocked request that has the same place.

@@ -2,7 +2,6 @@
 
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "commands/across_slots/request_builder.h"
 #include "orrery/commands/command_keys.h"
@@ -13,45 +12,49 @@ namespace orrery::commands {
 /// its source.
 class PopCall {
  public:
-  using Keys = std::vector<std::string>;
-
-  PopCall(const CommandSpec& spec, Args args) : spec_(spec) {
+  PopCall(const CommandSpec& spec, Args args)
+      : spec_(spec), saved_(args), args_(ViewsOf<replication::Arguments>(saved_)) {
     const KeyRange range = RangeOfCall(spec, args);
-    const auto first = static_cast<size_t>(range.first);
-    const size_t end = first + (is_move() ? 1 : KeyWalk(range, args.size()).count());
-    for (size_t i = 0; i < args.size(); ++i)
-      (i < first ? before_ : i < end ? keys_ : after_).emplace_back(args[i]);
+    first_key_ = static_cast<size_t>(range.first);
+    end_key_ = first_key_ + (is_move() ? 1 : KeyWalk(range, args.size()).count());
   }
+  PopCall(const PopCall&) = delete;
+  PopCall& operator=(const PopCall&) = delete;
 
   const CommandSpec& spec() const { return spec_; }
-  const Keys& keys() const { return keys_; }
+  Args args() const { return args_; }
+  Args keys() const { return args().subspan(first_key_, end_key_ - first_key_); }
   bool is_move() const { return spec_.moves != MoveKind::kNone; }
-  bool moves_across_slots() const { return is_move() && SlotOf(keys_.front()) != SlotOf(after_.front()); }
+  bool moves_across_slots() const {
+    return is_move() && SlotOf(args_[first_key_]) != SlotOf(args_[end_key_]);
+  }
 
-  std::vector<std::string_view> Arguments() const { return ArgumentsWith(keys_); }
-  /// REQUIRES: the keys are in the slot. `place` is the client's place in the queue, if it has one.
-  replication::Request RequestFor(const SessionOptions& session, SlotId slot, const Keys& some,
+  /// The call with only some of its keys, which must be in the slot. `place` is the client's place in the
+  /// queue, if it has one.
+  replication::Request RequestFor(const SessionOptions& session, SlotId slot, Args some,
                                   std::string_view place) const {
-    std::vector<std::string_view> args = ArgumentsWith(some);
     const std::string count = std::to_string(some.size());
-    if (spec_.key_count_arg != 0 && some.size() != keys_.size()) args[spec_.key_count_arg] = count;
-    replication::Request request = WholeRequest(spec_, session, slot, args);
+    replication::Request request = some.size() == keys().size()
+                                       ? WholeRequest(spec_, session, slot, args_)
+                                       : WholeRequest(spec_, session, slot, ArgumentsWith(some, count));
     request.place = place;
     return request;
   }
 
  private:
-  std::vector<std::string_view> ArgumentsWith(const Keys& keys) const {
-    std::vector<std::string_view> args(before_.begin(), before_.end());
-    args.append_range(keys);
-    args.append_range(after_);
-    return args;
+  ArgViews ArgumentsWith(Args some, std::string_view count) const {
+    ArgViews words(args_.begin(), args_.begin() + first_key_);
+    words.insert(words.end(), some.begin(), some.end());
+    words.insert(words.end(), args_.begin() + end_key_, args_.end());
+    if (spec_.key_count_arg != 0) words[spec_.key_count_arg] = count;
+    return words;
   }
 
   const CommandSpec& spec_;
-  std::vector<std::string> before_;  ///< with the command's name
-  Keys keys_;
-  std::vector<std::string> after_;  ///< of a move: first its destination
+  const replication::Arguments saved_;
+  const ArgViews args_;  ///< of saved_
+  size_t first_key_ = 0;
+  size_t end_key_ = 0;
 };
 
 }  // namespace orrery::commands
