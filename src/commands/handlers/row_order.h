@@ -76,13 +76,12 @@ void VisitElementArgs(const CommandContext& context, const Visit& visit) {
   VisitInRowOrder(context, 2, context.argc(), 1, [&](size_t i) { visit(context.arg(i)); });
 }
 
-/// Visits the keys in arguments 1, 1 + step, and so on. Keeps that order if notifications would reveal
-/// another.
+/// Like VisitInRowOrder, for keys. Keeps their order if notifications would reveal another.
 template <typename Visit>
-void VisitKeyArgs(const CommandContext& context, size_t step, const Visit& visit) {
+void VisitKeyArgs(const CommandContext& context, size_t first, size_t end, size_t step, const Visit& visit) {
   if (context.transaction.context().wanted_key_events == 0)
-    return VisitInRowOrder(context, 1, context.argc(), step, visit);
-  for (size_t i = 1; i < context.argc(); i += step) visit(i);
+    return VisitInRowOrder(context, first, end, step, visit);
+  for (size_t i = first; i < end; i += step) visit(i);
 }
 
 }  // namespace orrery::commands

@@ -25,7 +25,7 @@ using types::StringKey;
 
 void Del(CommandContext& context) {
   int64_t removed = 0;
-  VisitKeyArgs(context, 1, [&](size_t i) {
+  VisitKeyArgs(context, 1, context.argc(), 1, [&](size_t i) {
     KeyView key = AnyKeyAt(context, i);
     removed += DeleteKey(&key) ? 1 : 0;
   });

@@ -115,7 +115,7 @@ bool HasCompletePairs(CommandContext& context, std::string_view name) {
 }
 
 void SetPairs(CommandContext& context) {
-  VisitKeyArgs(context, 2, [&](size_t i) {
+  VisitKeyArgs(context, 1, context.argc(), 2, [&](size_t i) {
     StringKey key = KeyAt(context, i);
     SetValue(&key, context.arg(i + 1), Lifetime::Forever());
   });
@@ -162,13 +162,14 @@ std::optional<MSetExCall> DecideMSetEx(CommandContext& context) {
 
 void MSetEx(CommandContext& context) {
   const auto call = DecideMSetEx(context);
-  for (size_t i = 2; call && i < call->pairs_end; i += 2) {
+  if (!call) return;
+  VisitKeyArgs(context, 2, call->pairs_end, 2, [&](size_t i) {
     StringKey key = KeyAt(context, i);
     key.Set(context.arg(i + 1), call->lifetime);
     // Redis reports these two in the opposite order of SET.
     if (call->lifetime.kind == Lifetime::Kind::kUntil) key.Notify(KeyEventClass::kGeneric, "expire");
     key.Notify(KeyEventClass::kString, "set");
-  }
+  });
 }
 
 // SET reads if its options make it depend on what the key holds.
