@@ -72,7 +72,8 @@ function(orrery_cluster_cases filter)
                        PROPERTIES TIMEOUT 300 ${ARGN})
 endfunction()
 # Most cases mainly wait. These need the whole machine: nodes must answer in time while they copy large values.
-set(heavy_cases "LargeKeysTest.*:LargeValuesTest.*:LargeMovesTest.*")
+# And slots move at their slowest pace while other tests keep the nodes waiting for a core.
+set(heavy_cases "LargeKeysTest.*:LargeValuesTest.*:LargeMovesTest.*:MembershipTest.*")
 orrery_cluster_cases(${heavy_cases} RUN_SERIAL TRUE)
 orrery_cluster_cases(-${heavy_cases})
 
