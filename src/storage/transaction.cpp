@@ -139,8 +139,7 @@ void Transaction::Forget(TouchedRows::const_iterator row) {
 
 // A command with many rows touches them in order, so the place is mostly right after the newest one.
 TouchedRows::iterator Transaction::LowerBound(std::string_view row_key) {
-  constexpr size_t kQuickToSearch = 16;
-  if (touched_.size() > kQuickToSearch && newest_ && (*newest_)->first < row_key) {
+  if (keeps_many_rows() && newest_ && (*newest_)->first < row_key) {
     const auto next = *newest_ == std::prev(touched_.end()) ? touched_.end() : std::next(*newest_);
     if (next == touched_.end() || row_key <= next->first) return next;
   }

@@ -102,6 +102,13 @@ EVAL <length-script> 1 string
 MGET <keys>
 KEYS *key* <needs-keys>
 MGET <tagged-keys>
+EXISTS <tagged-keys>
+BITOP OR {tag}out <tagged-keys>
+MGET <absent-keys>
+SUNION <absent-keys>
+ZUNION <all> <absent-keys>
+LMPOP <all> <absent-keys> LEFT
+XREAD STREAMS <absent-keys> <first-ids>
 SCAN 0 COUNT <all> <needs-tagged-keys>
 """
 
@@ -135,6 +142,7 @@ GETSET string x
 RENAME string out
 MSET <key-values>
 MSET <tagged-key-values>
+MSETEX <all> <tagged-key-values> EX 1000
 DEL <keys>
 DEL <tagged-keys>
 """
@@ -171,6 +179,8 @@ ARGUMENTS = {
     "<bit-fields>": lambda n: [word for i in range(n) for word in ("SET", "u8", f"#{i}", "1")],
     "<keys>": lambda n: numbered("key", n),
     "<tagged-keys>": lambda n: numbered("{tag}key", n),
+    "<absent-keys>": lambda n: numbered("{tag}absent", n),
+    "<first-ids>": lambda n: ["0"] * n,
     "<needs-keys>": lambda n: [],
     "<needs-tagged-keys>": lambda n: [],
     "<bitmaps>": lambda n: numbered("{day}bitmap", DAYS),

@@ -108,6 +108,57 @@ TEST(LargeCallsTest, UnionsOfRepeatedKeysCountEachOfThem) {
   EXPECT_EQ(harness.Run("ZCOUNT {t}out 205 205"), ":1");
 }
 
+// After its first keys, a command forgets the rows that it has read.
+class ManyKeysTest : public testing::Test {
+ protected:
+  static constexpr int kRounds = 40;
+
+  ManyKeysTest() {
+    harness_.set_chunk_sizes(
+        {.chunk_bytes = 8, .run_chunks = 2, .patched_bytes_min = 16, .whole_bytes_min = 16});
+    for (int i = 0; i < kRounds; ++i) {
+      const std::string key = " {t}" + std::to_string(i);
+      harness_.Run("SET" + key + "text a");
+      harness_.Run("INCRBY" + key + "counter 2");
+      harness_.Run("SET" + key + "expired zzz PX 5");
+      if (i > kRounds / 2) harness_.Run("SET" + key + "large " + std::string(40, '@'));
+      for (const char* kind : {"text", "counter", "expired", "absent", "large"}) keys_.push_back(key + kind);
+      all_ += key + "text" + key + "counter" + key + "expired" + key + "absent" + key + "large";
+    }
+    harness_.Advance(10);
+  }
+
+  CommandHarness harness_;
+  Groups keys_;
+  std::string all_;
+};
+
+TEST_F(ManyKeysTest, ReadsSeeWhatEachKeyShowsAlone) {
+  std::string values;
+  for (const std::string& key : keys_) values += " " + harness_.Run("GET" + key);
+  EXPECT_EQ(harness_.Run("MGET" + all_), "[" + values.substr(1) + "]");
+  EXPECT_EQ(harness_.Run("EXISTS" + all_), RunOneByOne(&harness_, "EXISTS", keys_));
+}
+
+TEST_F(ManyKeysTest, BitOperationMayWriteToASource) {
+  EXPECT_EQ(harness_.Run("BITOP OR {t}30large" + all_), ":40");
+  EXPECT_EQ(harness_.Run("GET {t}30large"), "\"s" + std::string(39, '@') + "\"");
+}
+
+TEST_F(ManyKeysTest, KeyBehindManyAbsentOnesIsFound) {
+  std::string absent, ids;
+  for (int i = 0; i < kRounds; ++i) {
+    absent += " {t}" + std::to_string(i) + "absent {t}" + std::to_string(i) + "expired";
+    ids += " 0 0";
+  }
+  harness_.Run("RPUSH {t}list x");
+  harness_.Run("XADD {t}stream 1-1 f v");
+  EXPECT_EQ(harness_.Run("BLPOP" + absent + " {t}list 0"), R"(["{t}list" "x"])");
+  EXPECT_TRUE(harness_.Run("BLPOP" + absent + " {t}39text 0").starts_with("-WRONGTYPE"));
+  EXPECT_EQ(harness_.Run("XREAD STREAMS" + absent + " {t}stream" + ids + " 0"),
+            harness_.Run("XREAD STREAMS {t}stream 0"));
+}
+
 TEST(LargeCallsTest, DifferencesTakeAwaySmallAndLargeKeys) {
   CommandHarness harness;
   std::string all = "SADD {t}all", most = "SADD {t}most";

@@ -142,6 +142,11 @@ class Transaction {
   void ForgetUnchanged();
   /// Frees the rows that were only read. References to them become invalid.
   void ForgetReads();
+  /// Whether further rows should be kept only if they change. Each kept row slows down the next lookups.
+  bool keeps_many_rows() const {
+    constexpr size_t kQuickToSearch = 16;
+    return touched_.size() > kQuickToSearch;
+  }
   /// The number of calls of NextCommand.
   uint64_t command_index() const { return command_index_; }
   /// For the command's random choices. Unless it is set, it comes from the event's dot and time.

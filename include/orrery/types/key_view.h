@@ -141,7 +141,7 @@ class KeyView {
   const Collections& collections() const { return collections_ ? *collections_ : FindCollections(); }
   const Collections& FindCollections() const;
   KeyType TypeOfString() const;
-  bool HasStringExpired() const;
+  bool HasStringExpired(const causality::Row& string) const;
   void CountStoredRows(Collections* found) const;
   void CountOwnRows(Collections* found) const;
   uint64_t CountStoredExpiredFields() const;

@@ -122,7 +122,7 @@ void Dispatcher::Dispatch(const CommandSpec& spec, const SessionOptions& session
                        std::move(done), shared);
     case RoutingPolicy::kStreams:
       if (!StreamReadOperation::IsNeeded(spec, args))
-        return DispatchKeys(spec, session, args, std::move(done));
+        return DispatchKeys(spec, session, args, std::move(done), shared);
       [[fallthrough]];
     case RoutingPolicy::kBlocking:
       return Block(spec, session, args, nullptr, std::move(done));

@@ -30,6 +30,12 @@ inline types::StringKey KeyAt(CommandContext& context, size_t arg) {
 inline types::KeyView AnyKeyAt(CommandContext& context, size_t arg) {
   return types::KeyView(&context.transaction, context.db(), context.arg(arg));
 }
+/// Call this before each key of a command that reads the values of very many. It frees the rows that were
+/// only read, every so often. Views of earlier keys become invalid.
+inline void ForgetEarlierKeys(CommandContext& context, size_t arg) {
+  constexpr size_t kKeptKeys = 64;
+  if (arg % kKeptKeys == 0) context.transaction.ForgetReads();
+}
 /// Whether the key exists. Counts as a lookup, and so may report "keymiss".
 bool Finds(CommandContext& context, const types::KeyView& key);
 inline bool Is(std::string_view arg, std::string_view option) {

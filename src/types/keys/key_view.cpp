@@ -44,6 +44,13 @@ size_t BytesOfRows(storage::Transaction* transaction, std::string_view prefix, u
   return has_enough() ? bytes * std::max<uint64_t>(count, rows) / rows : bytes;
 }
 
+// A command with very many keys needs most of their rows only once. The reference is valid until the next
+// read.
+const Row& Glance(storage::Transaction* transaction, std::string_view row_key) {
+  return transaction->keeps_many_rows() ? transaction->Peek(row_key, /*may_be_stored=*/true)
+                                        : transaction->Get(row_key);
+}
+
 }  // namespace
 
 std::string_view TypeName(KeyType type) {
@@ -75,12 +82,14 @@ void KeyView::Changed() {
   collections_.reset();
 }
 
-bool KeyView::HasStringExpired() const {
-  return HasKeyExpired(*transaction_, row_key(), DeadlineOfKey(*transaction_, row()));
+bool KeyView::HasStringExpired(const Row& string) const {
+  return HasKeyExpired(*transaction_, row_key(), DeadlineOfKey(*transaction_, string));
 }
 
 KeyType KeyView::TypeOfString() const {
-  return row().HasValue() && !HasStringExpired() ? KeyType::kString : KeyType::kNone;
+  const Row& string =
+      row_ == nullptr && transaction_->keeps_many_rows() ? Glance(transaction_, row_key()) : row();
+  return string.HasValue() && !HasStringExpired(string) ? KeyType::kString : KeyType::kNone;
 }
 
 const KeyView::Collections& KeyView::FindCollections() const {
@@ -90,7 +99,7 @@ const KeyView::Collections& KeyView::FindCollections() const {
   found.elements[static_cast<size_t>(RowTag::kHash)] -= found.expired_fields;
   if (found.has_rows[static_cast<size_t>(RowTag::kHead)]) {
     const HybridTime newest = ReadSummary(transaction_, key_prefix()).newest();
-    found.deadline_ms = DeadlineOfKey(*transaction_, transaction_->Get(TagPrefix(RowTag::kHead)), newest);
+    found.deadline_ms = DeadlineOfKey(*transaction_, Glance(transaction_, TagPrefix(RowTag::kHead)), newest);
     found.expired = HasKeyExpired(*transaction_, row_key(), found.deadline_ms);
   }
   if (found.expired_fields > 0) transaction_->NoteDeadlinePassed(row_key(), transaction_->now_ms());
@@ -207,7 +216,7 @@ bool KeyView::HasCollectionRows() const {
 // Counts the key only if the expiry hides a value. A head row alone does not count.
 void KeyView::NoteIfExpired() const {
   // A value with an expiry takes at least two cells.
-  const bool is_expired = row().cells.size() > 1 && row().HasValue() && HasStringExpired();
+  const bool is_expired = row().cells.size() > 1 && row().HasValue() && HasStringExpired(row());
   if (is_expired || (transaction_->MayHaveCollections() && HasExpiredElements())) {
     NoteExpired(transaction_, row_key());
   } else if (HasOnlyExpiredFields()) {
@@ -277,7 +286,7 @@ void KeyView::PrepareWrite() {
   // If the summary rules out a string, its row has at most an expiry, which a collection leaves to the purge.
   const bool is_only_collection =
       transaction_->MayHaveCollections() && !collections().may_have_string && exists();
-  const bool string_expired = !is_only_collection && HasStringExpired();
+  const bool string_expired = !is_only_collection && HasStringExpired(row());
   const bool collections_expired = transaction_->MayHaveCollections() && collections().expired;
   const bool fields_expired = HasOnlyExpiredFields();
   if (string_expired || collections_expired || fields_expired) NoteIfExpired();

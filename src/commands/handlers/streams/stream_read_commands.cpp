@@ -52,7 +52,7 @@ void BeginStreamReply(resp::ReplyWriter* reply, std::string_view name) {
   reply->BulkString(name);
 }
 
-// Reads one stream and writes the array of its entries.
+// Reads one stream, which exists, and writes the array of its entries.
 struct OneStreamRead {
   CommandContext& context;
   const StreamReadArguments& read;
@@ -61,7 +61,7 @@ struct OneStreamRead {
 
   // Returns whether the stream belongs in the reply.
   bool Run(std::string_view id) {
-    if (!key.exists() || id == "$") return false;
+    if (id == "$") return false;
     if (id == ">") return Deliver();
     if (id == "+") return ReplyEntries(context, key, {}, 1, /*reverse=*/true) > 0;
     const StreamRange range = StreamRange::After(*StreamId::Parse(id));
@@ -143,21 +143,24 @@ void XRead(CommandContext& context) {
   if (!read.error.empty()) return reply.Error(read.error);
   const auto name_of = [&](size_t i) { return context.arg(read.first_key + i); };
   const auto id_of = [&](size_t i) { return context.arg(read.first_key + read.key_count + i); };
-  std::vector<StreamKey> keys;
+  std::vector<std::pair<size_t, StreamKey>> existing;
+  existing.reserve(read.key_count);  // a vector grows in steps that take no breaks
   for (size_t i = 0; i < read.key_count; ++i) {
-    keys.push_back(StreamAt(context, read.first_key + i));
-    if (!CanRead(context, &keys.back(), name_of(i), id_of(i), read.group)) return;
+    StreamKey& key = existing.emplace_back(i, StreamAt(context, read.first_key + i)).second;
+    if (!CanRead(context, &key, name_of(i), id_of(i), read.group)) return;
+    if (!key.exists()) existing.pop_back();
   }
   const size_t start = reply.Position();
   size_t streams = 0;
-  for (size_t i = 0; i < keys.size(); ++i, context.transaction.MayTakeBreak()) {
+  for (auto& [i, key] : existing) {
     const size_t stream_start = reply.Position();
     BeginStreamReply(&reply, name_of(i));
-    if (OneStreamRead{context, read, keys[i], name_of(i)}.Run(id_of(i))) {
+    if (OneStreamRead{context, read, key, name_of(i)}.Run(id_of(i))) {
       ++streams;
     } else {
       reply.Rewind(stream_start);
     }
+    context.transaction.MayTakeBreak();
   }
   if (streams == 0) return reply.NullArray();
   reply.resp3() ? reply.InsertMap(start, streams, BreaksInPieces(context))

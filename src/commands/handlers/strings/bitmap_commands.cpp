@@ -327,12 +327,14 @@ constexpr BitOperation kBitOperations[] = {
     {"ONE", 1, AddAndNoteRepeats, FinishWithOthers<Without>},
 };
 
-SparseBytes Combined(const BitOperation& operation, const std::vector<StringKey>& sources, size_t size,
-                     const storage::Transaction& transaction) {
-  Bitmaps maps{transaction, size};
-  maps.Load(sources.front(), &maps.result);
-  for (const StringKey& source : std::span(sources).subspan(1)) {
-    maps.Load(source, &maps.source);
+constexpr size_t kFirstBitOpSource = 3;
+
+SparseBytes Combined(CommandContext& context, const BitOperation& operation, size_t size) {
+  Bitmaps maps{context.transaction, size};
+  maps.Load(KeyAt(context, kFirstBitOpSource), &maps.result);
+  for (size_t i = kFirstBitOpSource + 1; i < context.argc(); ++i) {
+    ForgetEarlierKeys(context, i);
+    maps.Load(KeyAt(context, i), &maps.source);
     operation.add(&maps);
   }
   if (operation.finish != nullptr) operation.finish(&maps);
@@ -346,23 +348,22 @@ void BitOp(CommandContext& context) {
   if (operation->name == "NOT" && context.argc() != 4) {
     return context.reply.Error("ERR BITOP NOT must be called with a single source key.");
   }
-  if (context.argc() - 3 < operation->sources_min) {
+  if (context.argc() - kFirstBitOpSource < operation->sources_min) {
     return context.reply.Error("ERR BITOP " + std::string(operation->name) +
                                " must be called with at least two source keys.");
   }
-  std::vector<StringKey> sources;
-  sources.reserve(context.argc() - 3);
   size_t size = 0;
-  for (size_t i = 3; i < context.argc(); ++i) {
-    const StringKey& key = sources.emplace_back(KeyAt(context, i));
+  for (size_t i = kFirstBitOpSource; i < context.argc(); ++i) {
+    ForgetEarlierKeys(context, i);
+    const StringKey key = KeyAt(context, i);
     if (!TypeFits(context, key, KeyType::kString)) return;
     size = std::max(size, key.Length());
   }
-  StringKey target = KeyAt(context, 2);
+  StringKey target = KeyAt(context, 2);  // reads nothing yet
   if (size == 0) {
     DeleteKey(&target);
   } else {
-    target.Set(Combined(*operation, sources, size, context.transaction), Lifetime::Forever());
+    target.Set(Combined(context, *operation, size), Lifetime::Forever());
     target.Notify(KeyEventClass::kString, "set");
   }
   context.reply.Integer(static_cast<int64_t>(size));

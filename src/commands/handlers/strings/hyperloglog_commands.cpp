@@ -77,6 +77,7 @@ void PfAdd(CommandContext& context) {
 // Joins all keys of the command, or replies with an error and returns false.
 bool JoinAllKeys(CommandContext& context, HyperLogLog* joined) {
   for (size_t i = 1; i < context.argc(); ++i) {
+    ForgetEarlierKeys(context, i);
     if (!JoinKey(context, KeyAt(context, i), joined)) return false;
   }
   return true;

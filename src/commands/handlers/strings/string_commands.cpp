@@ -162,6 +162,7 @@ void IncrByFloat(CommandContext& context) {
 size_t LengthOfValues(CommandContext& context, size_t first) {
   size_t bytes = 0;
   for (size_t i = first; i < context.argc(); ++i) {
+    ForgetEarlierKeys(context, i);
     if (const StringKey key = KeyAt(context, i); key.type() == KeyType::kString) bytes += key.Length();
   }
   return bytes;
@@ -171,13 +172,15 @@ void MGet(CommandContext& context) {
   bool is_measured = false;
   context.reply.Array(context.argc() - 1);
   for (size_t i = 1; i < context.argc(); ++i) {
-    const StringKey key = KeyAt(context, i);
+    ForgetEarlierKeys(context, i);
+    StringKey key = KeyAt(context, i);
     if (ReplyIfUsual(context, key)) continue;
     // A reply that will be too large is refused before any large value is copied.
-    if (key.type() == KeyType::kString && key.is_chunked() && !std::exchange(is_measured, true) &&
-        !context.reply.MakeRoomFor(LengthOfValues(context, i),
-                                   (context.argc() - i) * resp::ReplyWriter::kFramingBytesMax))
-      return;
+    if (key.type() == KeyType::kString && key.is_chunked() && !std::exchange(is_measured, true)) {
+      const size_t framing_bytes = (context.argc() - i) * resp::ReplyWriter::kFramingBytesMax;
+      if (!context.reply.MakeRoomFor(LengthOfValues(context, i), framing_bytes)) return;
+      key = KeyAt(context, i);  // its row may be forgotten
+    }
     Finds(context, key) ? ReplyValue(context, key) : context.reply.Null();
   }
 }
