@@ -12,7 +12,8 @@ orrery_module(storage
     resident/due_walk.cpp resident/entries.cpp resident/entry.cpp resident/entry_table.cpp resident/patches.cpp
     resident/read_ahead.cpp resident/resident_cursor.cpp resident/resident_store.cpp resident/row_journal.cpp
     resident/slot_load.cpp resident/warm_up.cpp
-    rocks/disk_readers.cpp rocks/large_entries.cpp rocks/rocks_cursor.cpp rocks/rocks_database.cpp
+    rocks/disk_readers.cpp rocks/read_room.cpp
+    rocks/large_entries.cpp rocks/rocks_cursor.cpp rocks/rocks_database.cpp
     rocks/rocks_engine.cpp
     rocks/rocks_instance.cpp rocks/rocks_logger.cpp rocks/rocks_options.cpp rocks/rocks_properties.cpp
     rocks/rocks_row_store.cpp rocks/work_thread.cpp

@@ -12,6 +12,7 @@ orrery_test(storage_test
     entry_table_test.cpp
     faulty_file_system.cpp
     flush_pacer_test.cpp
+    read_room_test.cpp
     guarded_iterator_test.cpp
     hint_store_test.cpp
     deleted_ranges_test.cpp

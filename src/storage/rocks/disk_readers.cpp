@@ -17,8 +17,18 @@ constexpr size_t kReaderThreadsMax = 16;
 constexpr size_t kCheapReadsMax = 2;
 // Values beyond this are left to the loop, which holds only one at a time.
 constexpr size_t kJobBytesMax = size_t{4} << 20;
+constexpr size_t kUntakenBytesMax = size_t{4} << 20;
+
+size_t BytesOfResult(const DiskRead& read) {
+  size_t bytes = read.value ? read.value->size() : 0;
+  for (const auto& [key, value] : read.rows) bytes += key.size() + value.size();
+  return bytes;
+}
 
 }  // namespace
+
+DiskReaders::DiskReaders(std::shared_ptr<RocksInstance> instance)
+    : instance_(std::move(instance)), room_(std::make_shared<ReadRoom>(kUntakenBytesMax)) {}
 
 DiskReaders::~DiskReaders() {
   {
@@ -26,6 +36,7 @@ DiskReaders::~DiskReaders() {
     stopping_ = true;
   }
   wake_.notify_all();
+  room_->Lift();
   for (std::thread& thread : threads_) thread.join();
 }
 
@@ -64,8 +75,13 @@ void DiskReaders::Run() {
     jobs_.pop_front();
     lock.unlock();
     size_t room = kJobBytesMax;
-    MakeReads(&job.reads, [&](DiskRead* read) { Read(read, &room); });
-    job.done(std::move(job.reads));
+    auto claim = std::make_shared<ReadRoom::Claim>(room_);
+    MakeReads(&job.reads, [&](DiskRead* read) {
+      claim->AwaitRoom();
+      Read(read, &room);
+      claim->Add(BytesOfResult(*read));
+    });
+    job.done(std::move(job.reads), std::move(claim));
     lock.lock();
   }
 }

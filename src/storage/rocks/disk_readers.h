@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "orrery/storage/disk_read.h"
+#include "storage/rocks/read_room.h"
 #include "storage/rocks/rocks_instance.h"
 
 namespace orrery::storage {
@@ -17,9 +18,10 @@ namespace orrery::storage {
 /// database; usable on any thread.
 class DiskReaders {
  public:
-  using Done = std::function<void(std::vector<DiskRead>)>;
+  /// Keep the claim until the results are used.
+  using Done = std::function<void(std::vector<DiskRead>, std::shared_ptr<ReadRoom::Claim>)>;
 
-  explicit DiskReaders(std::shared_ptr<RocksInstance> instance) : instance_(std::move(instance)) {}
+  explicit DiskReaders(std::shared_ptr<RocksInstance> instance);
   /// Waits for running reads. The others are dropped, and their callbacks never called.
   ~DiskReaders();
 
@@ -39,6 +41,7 @@ class DiskReaders {
   void Read(DiskRead* read, size_t* room) const;
 
   const std::shared_ptr<RocksInstance> instance_;
+  const std::shared_ptr<ReadRoom> room_;
   std::mutex mutex_;  // guards the members below
   std::condition_variable wake_;
   std::deque<Job> jobs_;

@@ -228,11 +228,12 @@ void RocksRowStore::ForgetCachedRows() {
 void RocksRowStore::ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) {
   if (mailbox_ == nullptr || engine_->readers().AreCheap(reads)) return done(std::move(reads));
   engine_->readers().Request(
-      std::move(reads), [mailbox = mailbox_, self = std::weak_ptr(self_),
-                         done = std::move(done)](std::vector<DiskRead> results) mutable {
-        mailbox->Post([self, done = std::move(done), results = std::move(results)]() mutable {
-          if (!self.expired()) done(std::move(results));
-        });
+      std::move(reads), [mailbox = mailbox_, self = std::weak_ptr(self_), done = std::move(done)](
+                            std::vector<DiskRead> results, std::shared_ptr<ReadRoom::Claim> claim) mutable {
+        mailbox->Post(
+            [self, done = std::move(done), results = std::move(results), claim = std::move(claim)]() mutable {
+              if (!self.expired()) done(std::move(results));
+            });
       });
 }
 
