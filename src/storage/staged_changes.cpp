@@ -233,8 +233,9 @@ Status StagedChanges::RemoveOneByOne(std::string_view prefix, const std::functio
   }
 }
 
-Status StagedChanges::RemoveUpToEnd(causality::ScopeRemoval scope, const std::function<void()>& pause) {
-  constexpr size_t kRowsAtOnce = 1024;
+Status StagedChanges::RemoveUpToEnd(const causality::ScopeRemoval& scope,
+                                    const std::function<void()>& pause) {
+  constexpr size_t kRowsAtOnce = 1024, kBytesAtOnce = size_t{1} << 20;
   const auto observe = [this](std::string_view row_key, const StoredRow& before) {
     return observer_.OnRowChange({slot_, row_key, before.row, {}, -before.hash}, view_.get());
   };
@@ -245,8 +246,9 @@ Status StagedChanges::RemoveUpToEnd(causality::ScopeRemoval scope, const std::fu
     view_->ForgetPassed();
     return status;
   };
-  for (; scope.rows > kRowsAtOnce; scope.rows -= kRowsAtOnce, pause()) {
-    const auto front = FrontOfRange(slot_, scope, {}, kRowsAtOnce, *view_);
+  for (; scope.rows > 1; pause()) {
+    const auto front =
+        FrontOfRange(slot_, scope, {}, std::min<size_t>(scope.rows, kRowsAtOnce), kBytesAtOnce, *view_);
     if (!front) break;
     if (Status s = remove(*front); !s.ok()) return s;
   }

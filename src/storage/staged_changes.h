@@ -65,7 +65,7 @@ class StagedChanges {
   void RetractAllUnder(std::string_view prefix, const std::function<void()>& pause);
   Status RemoveOneByOne(std::string_view prefix, const std::function<void()>& pause);
   Status RemoveWithoutEnd(const causality::ScopeRemoval& scope, const std::function<void()>& pause);
-  Status RemoveUpToEnd(causality::ScopeRemoval scope, const std::function<void()>& pause);
+  Status RemoveUpToEnd(const causality::ScopeRemoval& scope, const std::function<void()>& pause);
   Status WriteRow(std::string_view row_key, const StoredRow& before, const causality::Row& after);
 
   std::unique_ptr<Overlay> view_;

@@ -36,7 +36,8 @@ orrery_test(simulation_scenarios_test
           scenarios/contention_scenarios.cpp scenarios/script_scenarios.cpp
           scenarios/node_scenarios.cpp scenarios/time_scenarios.cpp scenarios/in_place_scenarios.cpp
           scenarios/long_merge_scenarios.cpp scenarios/long_message_scenarios.cpp
-          scenarios/many_sets_scenarios.cpp scenarios/late_write_scenarios.cpp scenarios/old_event_scenarios.cpp
+          scenarios/large_row_scenarios.cpp scenarios/many_sets_scenarios.cpp
+          scenarios/late_write_scenarios.cpp scenarios/old_event_scenarios.cpp
           scenarios/long_removal_scenarios.cpp scenarios/long_repair_scenarios.cpp scenarios/long_script_scenarios.cpp
           scenarios/long_work_scenarios.cpp scenarios/large_string_scenarios.cpp scenarios/user_scenarios.cpp
           scenarios/disk_read_scenarios.cpp scenarios/disk_room_scenarios.cpp scenarios/slow_sync_scenarios.cpp

@@ -196,6 +196,11 @@ Options DrawOptions(uint64_t seed) {
   DrawStore(&random, &options.store);
   if (random.Below(2) == 0)
     shard.slices = {.unsliced_max = random.Below(3), .slice = 1 + random.Below(2), .bulk_min = 1};
+  if (seed % 23 < 8) {
+    shard.slices.unsliced_bytes_max = 20 * (seed % 23);
+    shard.slices.slice_bytes = 1 + seed % 31;
+    shard.slices.slice *= 8;
+  }
   if (random.Below(3) == 0) shard.rows_between_breaks = 1 + random.Below(8);
   if (random.Below(3) == 0) {
     shard.pieces = {random.Below(120), 20 + random.Below(100), 1 + random.Below(8)};

@@ -22,10 +22,12 @@ class Breaks {
   }
   /// Of all commands so far.
   size_t rows_counted() const { return rows_counted_; }
+  size_t bytes_counted() const { return bytes_counted_; }
   /// A large row takes as long as many usual ones. This only brings the next break nearer.
   void CountBytes(size_t bytes) {
     rows_left_ -= std::min(rows_left_, bytes / kBytesPerRow);
     bytes_ += bytes;
+    bytes_counted_ += bytes;
   }
   /// A lookup counts as four rows, because the command usually goes on to change that row.
   void CountLookup(std::string_view row_key) {
@@ -61,6 +63,7 @@ class Breaks {
 
  private:
   size_t rows_counted_ = 0;
+  size_t bytes_counted_ = 0;
 };
 
 }  // namespace orrery::storage

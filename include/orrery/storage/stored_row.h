@@ -32,6 +32,14 @@ struct RowUpdate {
   causality::Row after;
 };
 
+/// Counts each row with the larger of its two states.
+inline size_t PayloadBytesOf(std::span<const RowUpdate> rows) {
+  size_t bytes = 0;
+  for (const RowUpdate& row : rows)
+    bytes += std::max(row.before.row.PayloadBytes(), row.after.PayloadBytes());
+  return bytes;
+}
+
 /// Takes the changes of a large event a batch at a time, so that they need not all be in memory.
 class ChangeSink {
  public:

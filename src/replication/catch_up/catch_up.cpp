@@ -102,6 +102,7 @@ void CatchUp::Apply(NodeId from, const EventMessage& message) {
   const causality::EncodedEvent& event = *message.event;
   const SlotReplica& replica = context_.slots->At(event.slot);
   const uint64_t rows_before = replica.collection_rows();
+  const uint64_t replaced_before = replica.replaced_bytes();
   Status applied;
   context_.work.RunStep(event.bytes.size(), [&] { applied = context_.slots->Apply(message.event, from); });
   if (applied.code() == StatusCode::kInvalid) {
@@ -118,7 +119,8 @@ void CatchUp::Apply(NodeId from, const EventMessage& message) {
   share_.OnApplied(event.slot, steps);
   // The steps include the rows that the event names or trims.
   const uint64_t erased_rows = rows_before - std::min(rows_before, replica.collection_rows() + steps);
-  const size_t work = EventWork{steps, event.bytes.size(), erased_rows}.steps();
+  const size_t bytes = std::max(event.bytes.size(), replica.replaced_bytes() - replaced_before);
+  const size_t work = EventWork{steps, bytes, erased_rows}.steps();
   heavy_share_.OnApplied(work, heavy_share_.IsHeavy(work));
   ++context_.stats.events_applied;
   if (!asked_us_.empty()) asked_us_.erase({from, event.slot});

@@ -189,6 +189,7 @@ class CatchUp {
 
   // catch_up_slices.cpp
   bool MustPutOff(const causality::EncodedEvent& event) const;
+  bool MayChangeALargeRow(const causality::EncodedEvent& event) const;
   bool NeedsStoringAhead(const causality::EncodedEvent& event) const;
   bool IsReady(SlotId slot, const WaitingEvents& waiting) const;
   bool IsAtLongWork(SlotId slot, const WaitingEvents& waiting) const;

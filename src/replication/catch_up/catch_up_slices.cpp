@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "orrery/base/marks.h"
+#include "orrery/storage/row_key.h"
+#include "orrery/storage/slot_row_key.h"
 #include "replication/catch_up/catch_up.h"
 
 namespace orrery::replication {
@@ -33,8 +35,24 @@ bool CatchUp::MustPutOff(const causality::EncodedEvent& event) const {
   const SliceSizes& sizes = context_.options.slices;
   if (!heavy_share_.is_used_up() || waiting_bytes_ > sizes.put_off_bytes_max) return false;
   if (causality::HasScopes(event.bytes) && heavy_share_.HasManyElements(event.slot)) return true;
-  return heavy_share_.IsHeavy(
-      EventWork{causality::CountSteps(event, sizes.bulk_min), event.bytes.size()}.steps());
+  const size_t changes = causality::CountSteps(event, sizes.bulk_min);
+  return heavy_share_.IsHeavy(EventWork{changes, event.bytes.size()}.steps()) ||
+         (MayChangeALargeRow(event) && !ORRERY_MUTATION("removals-of-large-rows-never-put-off"));
+}
+
+// Must not wait for the disk.
+bool CatchUp::MayChangeALargeRow(const causality::EncodedEvent& event) const {
+  causality::Event head;
+  causality::EventReader reader(event.bytes, &head);
+  if (const auto scope = reader.NextScope()) return storage::KeyPrefixSize(scope->prefix) == 0;  // a flush
+  causality::RowChange first;
+  if (!reader.Next(&first)) return false;
+  const storage::RowStore& store = *context_.store;
+  const storage::SlotRowKey key(event.slot, first.row_key);
+  if (store.MayHaveLargeRows(event.slot) || store.Lacks(storage::Table::kRows, key))
+    return !first.removed.empty();
+  const auto row = store.View(storage::Table::kRows, key.view());
+  return row.ok() && *row && heavy_share_.IsHeavy(EventWork{.bytes = (*row)->size()}.steps());
 }
 
 bool CatchUp::IsAtLongWork(SlotId slot, const WaitingEvents& waiting) const {

@@ -13,6 +13,8 @@ namespace orrery::replication {
 namespace {
 
 constexpr size_t kReusedEventsMax = 64;
+// Reading a value takes much less time than replying with it or writing it.
+constexpr size_t kReadBytesPerRoomByte = 8;
 
 }  // namespace
 
@@ -42,8 +44,10 @@ bool Coordinator::RunInPlace(const std::vector<PendingPtr>& requests, uint64_t i
           in_place_.Emplace(slot.id, *context_.store, runner_.NextContext(slot, /*expects_changes=*/true));
     pending.request.reply_share = static_cast<uint32_t>(*room);
     std::string& reply = pending.response.reply;
+    const size_t bytes_before = runner_.long_commands().bytes_counted();
     if (!RunNextCommand(context_, pending.request, instant_ms, changes, &reply)) return false;
-    *room -= std::ssize(reply);
+    const size_t bytes_read = runner_.long_commands().bytes_counted() - bytes_before;
+    *room -= static_cast<int64_t>(reply.size() + bytes_read / kReadBytesPerRoomByte);
     if (!changes->status().ok()) return false;
     if (LimitOfTooLargeReply(reply) && !ORRERY_MUTATION("cut-reply-taken-in-place")) return false;
   }

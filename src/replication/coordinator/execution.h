@@ -27,6 +27,7 @@ struct Execution {
   causality::EventPtr packed;
   size_t bytes = 0;        ///< of the request and the reply
   size_t rows_read = 0;    ///< unless the command has paused
+  size_t bytes_read = 0;   ///< likewise
   size_t shown_steps = 0;  ///< the EventWork that the size of the request lets expect
   size_t step_bytes = 0;   ///< about how many bytes it takes to apply the event
   std::vector<storage::KeyEvent> key_events;

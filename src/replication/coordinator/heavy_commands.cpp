@@ -16,9 +16,8 @@ constexpr size_t kUsualBatchSteps = 64 * kStepsPerChange;
 
 void HeavyCommands::OnEvent(const Execution& execution, const Request* request) {
   const causality::Event& event = execution.event;
-  EventWork work{event.changes.size()};
-  // An EXPIRE has a short event, but its row also holds the value.
-  for (const storage::RowUpdate& row : execution.rows) work.bytes += row.after.PayloadBytes();
+  // A DEL or EXPIRE has a short event, but its row also holds the value.
+  EventWork work{event.changes.size(), storage::PayloadBytesOf(execution.rows)};
   for (const causality::ScopeRemoval& scope : event.scopes) work.erased_rows += scope.steps();
   if (!event.scopes.empty())
     work.erased_rows += context_.slots->At(event.slot).StepsToErase(event, context_.options.slices);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -23,7 +24,7 @@ class HeavyReads {
 
   /// For a command or step that has run, and has no event.
   void OnRead(const Execution& execution) {
-    const size_t rows = execution.rows_read + execution.bytes / kReplyBytesPerRow;
+    const size_t rows = execution.rows_read + std::max(execution.bytes, execution.bytes_read) / kBytesPerRow;
     if (rows > options_.read_share_rows / kHeavyReadsPerShareMax)
       OnHeavyRead(execution.pending->request, rows);
   }
@@ -39,7 +40,7 @@ class HeavyReads {
   std::optional<SlotId> TakeNext();
 
  private:
-  static constexpr size_t kReplyBytesPerRow = 256;
+  static constexpr size_t kBytesPerRow = 256;
   static constexpr size_t kHeavyReadsPerShareMax = 32;
 
   bool is_share_used_up() const { return rows_ > options_.read_share_rows; }

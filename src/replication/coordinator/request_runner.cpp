@@ -46,7 +46,9 @@ bool MayTakeLongWithFewRows(const ShardContext& context, const SlotReplica& repl
     if (context.store->MayLack(request.slot) || (may_have_count && !context.executor->IsFast(request)))
       return true;
   }
+  constexpr size_t kManyKeys = 64;
   if (request.args.size() < 2) return false;
+  if (request.args.size() > kManyKeys) return !ORRERY_MUTATION("many-strings-in-one-step");
   if (request.args.size() > 2 && context.executor->MayComputeLong(request))
     return !ORRERY_MUTATION("lcs-in-one-step");
   const bool walks_keys = IsInternalRequest(InternalRequest::kScan, request) ||
@@ -159,6 +161,7 @@ bool RequestRunner::Execute(CoordinatedSlot* slot, PendingPtr pending, Execution
   storage::Transaction::Context next = NextContext(*slot, request.traits.writes || request.step);
   if (request.instant.ms != 0) next.now_ms = request.instant.ms;
   const size_t rows_before = long_commands_.rows_counted();
+  const size_t bytes_before = long_commands_.bytes_counted();
   if (!MayTakeLong(*slot, request)) {
     storage::Transaction transaction(*context_.store, next);
     context_.work.RunStep(execution->step_bytes, [&] { RunBody(execution, &transaction); });
@@ -166,6 +169,7 @@ bool RequestRunner::Execute(CoordinatedSlot* slot, PendingPtr pending, Execution
     return false;
   }
   execution->rows_read = long_commands_.rows_counted() - rows_before;
+  execution->bytes_read = long_commands_.bytes_counted() - bytes_before;
   return Conclude(execution);
 }
 

@@ -200,6 +200,7 @@ bool SlotReplica::TryReplace(const causality::Replacement& event, const causalit
     return false;
   ORRERY_MARK("value replaced by its bytes");
   observer_->OnValueReplaced(id_, event.row_key);
+  replaced_bytes_ += (*stored)->size();
   has_written_ = true;
   digest_ += storage::RowHash(event.row_key, event.row) - storage::RowHash(event.row_key, **stored);
   if (bytes_ != nullptr) [[unlikely]] {
@@ -246,10 +247,26 @@ Status SlotReplica::WriteRows(const std::vector<KeyedUpdate>& updates) {
   return Status::Ok();
 }
 
-Status SlotReplica::ReadUpdates(std::span<const RowChange> changes, std::vector<RowUpdate>* updates) const {
+// Strings are in chunks above a few hundred KB, so it takes several to make a long step.
+bool SlotReplica::ChangesLargeRows(const Event& event, const SliceSizes& sizes) const {
+  const std::span<const RowChange> changes = event.changes;
+  if (changes.size() < 2 || (changes.size() < sizes.bulk_min && !has_large_values())) return false;
+  size_t bytes = 0;
+  for (size_t i = 0; i < changes.size() && bytes <= sizes.unsliced_bytes_max; ++i) {
+    if (i % kPrefetchedRows == 0) PrefetchFirstRows(*store_, id_, changes.subspan(i));
+    const RowChange& change = changes[i];
+    if (change.removed.empty() && observer_->IsKnownAbsent(id_, change.row_key, *store_)) continue;
+    const auto old = store_->View(Table::kRows, storage::SlotRowKey(id_, change.row_key).view());
+    bytes += old.ok() && *old ? (*old)->size() : 0;
+  }
+  return bytes > sizes.unsliced_bytes_max;
+}
+
+Status SlotReplica::ReadUpdates(std::span<const RowChange> changes, std::vector<RowUpdate>* updates,
+                                size_t bytes_max) const {
   const Knowledge known{clock_, voided_};
   updates->resize(changes.size());
-  for (size_t i = 0; i < changes.size(); ++i) {
+  for (size_t i = 0, bytes = 0; i < updates->size(); ++i) {
     if (changes.size() > 1 && i % kPrefetchedRows == 0) PrefetchFirstRows(*store_, id_, changes.subspan(i));
     const RowChange& change = changes[i];
     auto& [before, after] = (*updates)[i];
@@ -260,6 +277,8 @@ Status SlotReplica::ReadUpdates(std::span<const RowChange> changes, std::vector<
     }
     CopyWithout(before.row, change.removed, &after);
     causality::ApplyChange(change, known, &after);
+    bytes += before.row.PayloadBytes();
+    if (bytes >= bytes_max) updates->resize(i + 1);
   }
   return Status::Ok();
 }
@@ -311,6 +330,7 @@ Status SlotReplica::NoteRowChange(std::string_view row_key, const StoredRow& bef
   const bool is_large_element = in_collection && row_key.size() + after_bytes.size() >= kLargeElementBytes;
   has_large_values_ = has_large_values_ || is_large_element;
   has_chunked_values_ = has_chunked_values() || after.HasChunkedValue();
+  replaced_bytes_ += before.row.PayloadBytes();
   digest_ += digest_change;
   row_count_ += row_change;
   if (in_collection) collection_rows_ += row_change;

@@ -93,6 +93,8 @@ class SlotReplica {
 
   /// Whether the event needs slices here, however short it is, because it removes many rows one by one.
   bool RemovesManyRows(const causality::Event& event, const SliceSizes& sizes) const;
+  /// The same, because the rows that it changes are large.
+  bool ChangesLargeRows(const causality::Event& event, const SliceSizes& sizes) const;
   /// Roughly what it takes to erase all rows with this prefix: those of a database, a key or one of its
   /// types.
   size_t StepsToErase(std::string_view prefix, const SliceSizes& sizes) const;
@@ -207,6 +209,8 @@ class SlotReplica {
   bool has_large_values() const { return has_large_values_ || has_chunked_values(); }
   /// Whether a chunked value has been written since the slot was last empty.
   bool has_chunked_values() const { return has_chunked_values_ && row_count_ > 0; }
+  /// Grows by the old size of each row that was read to be changed. An event does not show this cost.
+  uint64_t replaced_bytes() const { return replaced_bytes_; }
   causality::HybridTime newest() const { return newest_; }
 
   Backlog& backlog() { return backlog_; }
@@ -277,9 +281,10 @@ class SlotReplica {
   void TellWatchers(std::string_view row_key, const causality::Row& before, const causality::Row& after);
   Status EraseRows(std::string_view prefix) { return WalkWhole({std::string(prefix), clock_}); }
   void EraseAllRows();
-  /// Overwrites *updates with the row before and after each change.
-  Status ReadUpdates(std::span<const causality::RowChange> changes,
-                     std::vector<storage::RowUpdate>* updates) const;
+  /// Overwrites *updates with the row before and after each change. Stops early once the old rows have
+  /// bytes_max.
+  Status ReadUpdates(std::span<const causality::RowChange> changes, std::vector<storage::RowUpdate>* updates,
+                     size_t bytes_max = SIZE_MAX) const;
   Status ApplyChanges(const causality::Event& event);
   Status WriteMergedRows(const std::vector<KeyedUpdate>& updates);
   void NoteApplied(const causality::Event& event, const causality::EventPtr& encoded);
@@ -302,6 +307,7 @@ class SlotReplica {
   uint64_t digest_ = 0;
   uint64_t row_count_ = 0;
   uint64_t collection_rows_ = 0;
+  uint64_t replaced_bytes_ = 0;
   causality::HybridTime newest_ = 0;
   bool dirty_ = false;
   bool has_written_ = false;  ///< whether the current event or merge has changed anything

@@ -45,15 +45,21 @@ size_t SlotReplica::StepsToErase(const causality::Event& event, const SliceSizes
 
 bool SlotReplica::RemovesManyRows(const causality::Event& event, const SliceSizes& sizes) const {
   RowBudget budget = sizes.WithoutSlices();
+  const auto walk_exceeds = [&](const ScopeRemoval& scope, bool may_skip_survivors) {
+    const Survivors none{std::string(ScopeWalk::PrefixOf(scope))};
+    const auto known = std::ranges::find(survivors_, none.prefix(), &Survivors::prefix);
+    const bool helps = may_skip_survivors && known != survivors_.end() && known->Outlast(scope);
+    return ScopeWalk::Exceeds(&budget, id_, scope, helps ? *known : none, *store_);
+  };
   return std::ranges::any_of(event.scopes, [&](const ScopeRemoval& scope) {
-    if (!TakesAll(scope)) {
-      const Survivors none{std::string(ScopeWalk::PrefixOf(scope))};
-      const auto known = std::ranges::find(survivors_, none.prefix(), &Survivors::prefix);
-      const bool helps = known != survivors_.end() && known->Outlast(scope);
-      return ScopeWalk::Exceeds(&budget, id_, scope, helps ? *known : none, *store_);
+    if (!TakesAll(scope)) return walk_exceeds(scope, /*may_skip_survivors=*/true);
+    const bool is_trim = !scope.end.empty();  // it says itself how many rows it has
+    if (is_trim || row_count_ <= sizes.unsliced_max) {
+      const bool may_read_much = is_trim ? has_large_values() && scope.rows > 1 : GoesKeyByKey(scope.prefix);
+      return may_read_much && walk_exceeds(scope, /*may_skip_survivors=*/false) &&
+             !ORRERY_MUTATION("large-rows-erased-in-one-step");
     }
-    if (!scope.end.empty()) return false;  // a trim says itself how many rows it has
-    if (row_count_ <= sizes.unsliced_max || ORRERY_MUTATION("erased-keys-count-as-one-step")) return false;
+    if (ORRERY_MUTATION("erased-keys-count-as-one-step")) return false;
     budget.Spend(0, StepsToErase(scope.prefix, sizes));
     return budget.is_spent();
   });
@@ -72,9 +78,9 @@ Result<bool> SlotReplica::ApplyPartOf(const ScopeRemoval& scope, ScopeProgress* 
   if (progress->walk || !TakesAll(scope)) return WalkOn(scope, &progress->walk, budget);
   if (scope.is_whole() && (!progress->done_to.empty() || GoesKeyByKey(scope.prefix)))
     return EraseKeys(scope.prefix, &progress->done_to, budget);
-  const uint64_t rows_before = row_count_;
+  const uint64_t rows_before = row_count_, bytes_before = replaced_bytes_;
   if (Status s = ApplyScope(scope); !s.ok()) return s;
-  budget->Spend(0, rows_before - row_count_);
+  budget->Spend(replaced_bytes_ - bytes_before, rows_before - row_count_);
   return true;
 }
 

@@ -81,7 +81,7 @@ Result<bool> SlotReplica::ApplySliceOf(StoredEvent* event, const SliceSizes& siz
     const Status status = ahead->is_listing() ? ListIndexEdits(event, sizes) : EditIndex(ahead, sizes);
     return status.ok() ? Result<bool>(false) : status;
   }
-  const Result<Event> slice = event->NextSlice(sizes);
+  Result<Event> slice = event->NextSlice(sizes);
   if (!slice.ok()) return slice.status();
   if (ahead == nullptr && !event->has_scopes_left() && !slice->changes.empty() &&
       observer_->IsWorthIndexingAhead(slice->changes.back().row_key)) {
@@ -90,7 +90,11 @@ Result<bool> SlotReplica::ApplySliceOf(StoredEvent* event, const SliceSizes& siz
   }
   if (Result<bool> are_applied = ApplyScopesOf(*slice, event, sizes); !are_applied.ok() || !*are_applied)
     return are_applied;
-  if (Status s = ApplyChanges(*slice); !s.ok()) return s;
+  std::vector<storage::RowUpdate> updates;
+  const size_t bytes_max = ORRERY_MUTATION("slices-ignore-old-rows") ? SIZE_MAX : sizes.slice_bytes;
+  if (Status s = ReadUpdates(slice->changes, &updates, bytes_max); !s.ok()) return s;
+  if (updates.size() < slice->changes.size()) event->Shorten(&*slice, updates.size());
+  if (Status s = WriteChanges(*slice, updates); !s.ok()) return s;
   causality::VoidUnseen(*slice, clock_, &voided_);
   return event->EndSlice();
 }
@@ -103,9 +107,10 @@ Result<bool> SlotReplica::ApplyScopesOf(const Event& slice, StoredEvent* event, 
     // BeginSlices has done that. Pruning may since have made this false, but a second removal does no harm.
     if (ErasesSlot(scope)) continue;
     ScopeProgress& progress = event->progress();
-    // A long trim fills its slice, so it comes last.
-    if (const auto front =
-            &scope == &slice.scopes.back() ? FrontOfTrim(scope, progress, sizes) : std::nullopt) {
+    // A trim of many rows fills its slice, so it comes last.
+    const bool may_be_long = &scope == &slice.scopes.back() ||
+                             (has_large_values() && !ORRERY_MUTATION("only-the-last-trim-is-divided"));
+    if (const auto front = may_be_long ? FrontOfTrim(scope, progress, sizes) : std::nullopt) {
       ORRERY_MARK("trim applied in slices");
       if (Status s = ApplyRange(*front); !s.ok()) return s;
       progress.done_to = front->end;

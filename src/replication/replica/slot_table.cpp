@@ -73,8 +73,10 @@ void SlotTable::TouchFor(SlotId slot, const causality::Dot& dot, NodeId by) {
 }
 
 Status SlotTable::Apply(const causality::Event& event, const causality::EventPtr& encoded, NodeId by) {
-  if (!event.scopes.empty() && At(event.slot).RemovesManyRows(event, slice_sizes_) &&
-      !ORRERY_MUTATION("long-removals-in-one-step"))
+  const SlotReplica& replica = At(event.slot);
+  if ((!event.scopes.empty() && replica.RemovesManyRows(event, slice_sizes_) &&
+       !ORRERY_MUTATION("long-removals-in-one-step")) ||
+      (replica.ChangesLargeRows(event, slice_sizes_) && !ORRERY_MUTATION("large-rows-changed-in-one-step")))
     return BeginSlices(encoded != nullptr ? encoded : causality::MakeEventPtr(event), by);
   TouchFor(event.slot, event.dot, by);
   Status status = At(event.slot).Apply(event, encoded);
@@ -180,7 +182,9 @@ Status SlotTable::Replay(SlotId slot, const std::vector<causality::EventPtr>& ev
 
 Status SlotTable::ApplyOwn(const causality::Event& event, const std::vector<storage::RowUpdate>& rows,
                            const causality::EventPtr& encoded) {
-  if (!event.scopes.empty()) return Apply(event, encoded);
+  const bool has_large_rows =
+      rows.size() > 1 && storage::PayloadBytesOf(rows) > slice_sizes_.unsliced_bytes_max;
+  if (!event.scopes.empty() || has_large_rows) return Apply(event, encoded);
   Touch(event.slot);
   Status status = At(event.slot).ApplyOwn(event, rows, encoded);
   if (!status.ok()) At(event.slot).NoteHalfApplied(event);

@@ -43,17 +43,17 @@ std::optional<causality::ScopeRemoval> SlotReplica::FrontOfTrim(const causality:
                                                                 const SliceSizes& sizes) const {
   if (scope.end.empty() || progress.walk || !TakesAll(scope)) return std::nullopt;
   if (progress.done_to.empty() && LeavesFewRows(scope)) return std::nullopt;
-  return storage::FrontOfRange(id_, scope, progress.done_to, sizes.slice, *store_);
+  return storage::FrontOfRange(id_, scope, progress.done_to, sizes.slice, sizes.slice_bytes, *store_);
 }
 
 // The rows that are left would be counted again in one step.
 bool SlotReplica::LeavesFewRows(const causality::ScopeRemoval& scope) const {
-  constexpr uint64_t kRemovedPerRowLeft = 4, kRowsLeftMax = 16'384;
+  constexpr uint64_t kRemovedPerRowLeft = 4, kRowsLeftMax = 16'384, kBytesLeftMax = 8 << 20;
   // A merge must be told of each row's old cells.
   if (watch_ != nullptr || !storage::SplitRowKey(scope.prefix)) return false;
   const auto cursor = store_->Scan(storage::Table::kRows, storage::WithSlot(id_, ElementsAround(scope)),
                                    storage::WithSlot(id_, scope.end));
-  cursor->Skip(std::min(scope.rows / kRemovedPerRowLeft, kRowsLeftMax));
+  storage::SkipRows(cursor.get(), std::min(scope.rows / kRemovedPerRowLeft, kRowsLeftMax), kBytesLeftMax);
   return !cursor->Valid() && cursor->status().ok();
 }
 

@@ -100,6 +100,15 @@ Result<causality::Event> StoredEvent::NextSlice(const SliceSizes& sizes) {
   return slice;
 }
 
+void StoredEvent::Shorten(causality::Event* slice, size_t changes) {
+  ORRERY_MARK("slice shortened for its old rows");
+  slice->changes.resize(changes);
+  if (ORRERY_MUTATION("shortened-slices-lose-their-rest")) return;
+  after_slice_ = done_;
+  for (size_t i = 0; i < slice->scopes.size(); ++i) after_slice_.NextScope();
+  after_slice_.NextChanges(changes, SIZE_MAX);
+}
+
 void StoredEvent::EndScope() {
   ++scopes_done_;
   progress_.done_to.clear();

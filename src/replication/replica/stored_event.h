@@ -47,6 +47,8 @@ class StoredEvent {
 
   /// The steps after those that are done. kCorruption: they do not decode.
   Result<causality::Event> NextSlice(const SliceSizes& sizes);
+  /// Leaves all but the first changes of that slice to the next one.
+  void Shorten(causality::Event* slice, size_t changes);
   /// How many scopes of that slice are applied, and how far the next one is.
   size_t scopes_done() const { return scopes_done_; }
   ScopeProgress& progress() { return progress_; }
