@@ -272,12 +272,14 @@ Status StagedChanges::WriteRow(std::string_view row_key, const StoredRow& before
 }
 
 Status StagedChanges::ChangeRow(const std::string& row_key, const std::vector<causality::CellId>& removed,
-                                const causality::Row& after) {
+                                const causality::Row& after, bool keeps_old_row) {
   StoredRow before;
   if (Status s = ReadStoredRow(*view_, slot_, row_key, &before); !s.ok()) return s;
   if (before.row == after) return Status::Ok();
   if (Status s = WriteRow(row_key, before, after); !s.ok()) return s;
+  const size_t pasts = pasts_.size();
   KeepPast(row_key, std::move(before), removed, after);
+  if (!keeps_old_row && pasts_.size() > pasts) pasts_.back().before.Drop();
   view_->ForgetPassed();
   return Status::Ok();
 }

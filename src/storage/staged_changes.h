@@ -37,9 +37,10 @@ class StagedChanges {
 
   /// Calls `pause` between the parts of a long removal. REQUIRES: the scope covers everything that is stored.
   [[nodiscard]] Status RemoveScope(causality::ScopeRemoval scope, const std::function<void()>& pause);
-  /// `removed`: the cells of earlier events that the row has lost.
+  /// `removed`: the cells of earlier events that the row has lost. Without keeps_old_row, its old state is
+  /// dropped (StoredRow::Drop).
   [[nodiscard]] Status ChangeRow(const std::string& row_key, const std::vector<causality::CellId>& removed,
-                                 const causality::Row& after);
+                                 const causality::Row& after, bool keeps_old_row);
 
   /// Puts all changes into the event. See Transaction::TakeEvent for `rows` and `sink`. No other call
   /// may follow.

@@ -41,6 +41,7 @@ TouchedRow& Transaction::BeginPeeked(std::string_view row_key) {
   AssignBytes(row_key, &peeked_.key());
   TouchedRow& touched = peeked_.mapped();
   touched.differs = touched.attached = touched.stood = touched.is_lent = false;
+  touched.before.dropped_bytes = 0;
   touched.removed.clear();
   return touched;
 }
@@ -74,6 +75,7 @@ void Transaction::ReadPeeked(std::string_view row_key) {
   if (!bytes.ok()) status_ = bytes.status();
   const bool exists = bytes.ok() && *bytes && Decode(**bytes, &stored.row);
   exists ? CountBytes((*bytes)->size()) : stored.row.cells.clear();
+  read_bytes_ += exists ? (*bytes)->size() : 0;
   stored.hash = exists && context_.expects_changes ? RowHash(row_key, **bytes) : 0;
 }
 
@@ -81,15 +83,17 @@ TouchedRow& Transaction::TouchPeeked(TouchedRows::const_iterator next) {
   const auto left = std::exchange(newest_, touched_.insert(next, std::move(peeked_)));
   last_loaded_ = &**newest_;
   peeked_ = {};
-  if (touched_.size() > context_.unshelved_rows && left) MayShelve(*left, last_loaded_->first);
+  if (left && (touched_.size() > context_.unshelved_rows || !keeps_old_rows()))
+    MayShelve(*left, last_loaded_->first);
   return last_loaded_->second;
 }
 
 // A change ends all references to its row.
-void Transaction::MayShelve(TouchedRows::const_iterator left, std::string_view next_key) {
-  const auto& [row_key, touched] = *left;
+void Transaction::MayShelve(TouchedRows::iterator left, std::string_view next_key) {
+  auto& [row_key, touched] = *left;
   if (!touched.differs || open_cursors_ > 0) return;
   if (touched.is_lent && !ORRERY_MUTATION("lent-rows-shelved")) return;
+  if (!keeps_old_rows()) touched.before.Drop();
   if (shelf_ == nullptr) shelf_ = std::make_unique<Shelf>();
   if (!shelf_->Takes(row_key, touched, next_key)) return;
   ORRERY_MARK("changed row shelved");
@@ -211,7 +215,7 @@ void Transaction::Stage() {
       const auto& [row_key, touched] = *touched_.begin();
       CountBytes(row_key.size() + touched.row().PayloadBytes());
       if (status_.ok() && touched.differs)
-        status_ = staged_->ChangeRow(row_key, touched.removed, touched.now);
+        status_ = staged_->ChangeRow(row_key, touched.removed, touched.now, keeps_old_rows());
       MayTakeBreak();
     }
   }

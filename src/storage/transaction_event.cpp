@@ -70,6 +70,7 @@ bool Transaction::TakeChange(std::string_view row_key, TouchedRow* touched, caus
   change->removed.swap(touched->removed);
   update->after.cells.swap(touched->now.cells);
   update->before.row.cells.swap(touched->before.row.cells);
+  update->before.dropped_bytes = touched->before.dropped_bytes;
   const bool lacks_hash = !context_.expects_changes && !update->before.row.empty();
   update->before.hash =
       lacks_hash ? RowHash(row_key, causality::EncodeRow(update->before.row)) : touched->before.hash;

@@ -140,7 +140,7 @@ TEST_F(StagingTypeTest, RemovalOfManyStagedRowsPauses) {
   row.cells.push_back({causality::CellKind::kValue, dot, dot.counter, 1, {}, {}});
   for (size_t i = 0; i < kRows; ++i) {
     const std::string row_key = prefix + ElementBytes(storage::RowTag::kSet, std::to_string(i));
-    ASSERT_TRUE(changes.ChangeRow(row_key, {}, row).ok());
+    ASSERT_TRUE(changes.ChangeRow(row_key, {}, row, /*keeps_old_row=*/true).ok());
   }
   size_t left = kRows;
   const auto expect_a_small_step = [&] {

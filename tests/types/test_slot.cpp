@@ -85,7 +85,8 @@ std::optional<Event> TestSlot::Run(const Command& command) {
                                              .is_only_copy = is_only_copy_,
                                              .unshelved_rows = unshelved_rows_,
                                              .chunk_sizes = &chunk_sizes_,
-                                             .command_bytes_max = command_bytes_max_});
+                                             .command_bytes_max = command_bytes_max_,
+                                             .kept_bytes_max = unshelved_rows_ == 0 ? 0 : SIZE_MAX});
   command(transaction);
   if (!Accept(transaction.status())) return std::nullopt;
   std::optional<Event> event;

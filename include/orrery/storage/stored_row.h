@@ -5,6 +5,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "orrery/base/slot.h"
 #include "orrery/base/status.h"
@@ -21,9 +22,14 @@ struct StoredRow {
     row.cells.clear();
     hash = 0;
   }
+  /// Frees the cells. Whoever needs them must read the row again.
+  void Drop() {
+    if (!row.empty()) dropped_bytes = std::max<size_t>(std::exchange(row, {}).PayloadBytes(), 1);
+  }
 
   causality::Row row;
   uint64_t hash = 0;
+  size_t dropped_bytes = 0;  ///< not 0 after Drop, if the row exists
 };
 
 /// A row before and after an event.
@@ -36,7 +42,7 @@ struct RowUpdate {
 inline size_t PayloadBytesOf(std::span<const RowUpdate> rows) {
   size_t bytes = 0;
   for (const RowUpdate& row : rows)
-    bytes += std::max(row.before.row.PayloadBytes(), row.after.PayloadBytes());
+    bytes += std::max({row.before.row.PayloadBytes(), row.before.dropped_bytes, row.after.PayloadBytes()});
   return bytes;
 }
 

@@ -129,6 +129,8 @@ class Transaction {
     const ChunkSizes* chunk_sizes = &kUsualChunkSizes;
     /// For the row keys and payloads that one command changes. See is_overfull.
     size_t command_bytes_max = SIZE_MAX;
+    /// Once the transaction has read more, it drops the old states of changed rows (StoredRow::Drop).
+    size_t kept_bytes_max = SIZE_MAX;
   };
 
   Transaction(const RowStore& store, const Context& context);
@@ -367,7 +369,7 @@ class Transaction {
   TouchedRow& BeginPeeked(std::string_view row_key);
   void ReadPeeked(std::string_view row_key);
   TouchedRow& TouchPeeked(TouchedRows::const_iterator next);
-  void MayShelve(TouchedRows::const_iterator left, std::string_view next_key);
+  void MayShelve(TouchedRows::iterator left, std::string_view next_key);
   TouchedRow* Unshelve(std::string_view row_key, TouchedRows::const_iterator next);
   TouchedRow& Unshelve(size_t index, TouchedRows::const_iterator next);
   bool BringFirstRow();
@@ -416,6 +418,7 @@ class Transaction {
   void AddKeyEvent(KeyEvent event);
   void NoteCollection(std::string_view row_key);
   bool SlowsDownReads() const;
+  bool keeps_old_rows() const { return read_bytes_ <= context_.kept_bytes_max; }
   void Stage();
   bool TakeChange(std::string_view row_key, TouchedRow* touched, causality::RowChange* change,
                   RowUpdate* update) const;
@@ -440,6 +443,7 @@ class Transaction {
   std::unique_ptr<AttachedRows> attached_;  // null if there are none
   ScopeSet scopes_;
   size_t bytes_until_check_ = context_.command_bytes_max;
+  size_t read_bytes_ = 0;
   bool is_overfull_ = false;
   bool has_changes_ = false;
   bool own_collections_ = false;

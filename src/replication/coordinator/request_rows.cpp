@@ -22,6 +22,7 @@ storage::Transaction::Context NextEventIn(const ShardContext& context, const Slo
   next.deep_trim_min = context.options.deep_trim_min;
   next.unshelved_rows = context.options.unshelved_rows;
   next.command_bytes_max = context.options.event_bytes_max;
+  next.kept_bytes_max = context.options.slices.unsliced_bytes_max;  // slices read their rows again anyway
   return next;
 }
 

@@ -182,9 +182,13 @@ Status SlotTable::Replay(SlotId slot, const std::vector<causality::EventPtr>& ev
 
 Status SlotTable::ApplyOwn(const causality::Event& event, const std::vector<storage::RowUpdate>& rows,
                            const causality::EventPtr& encoded) {
+  const auto is_dropped = [](const storage::RowUpdate& row) { return row.before.dropped_bytes > 0; };
+  const bool lacks_rows =
+      std::ranges::any_of(rows, is_dropped) && !ORRERY_MUTATION("dropped-rows-count-as-absent");
+  if (lacks_rows) ORRERY_MARK("old rows of an own event read again");
   const bool has_large_rows =
       rows.size() > 1 && storage::PayloadBytesOf(rows) > slice_sizes_.unsliced_bytes_max;
-  if (!event.scopes.empty() || has_large_rows) return Apply(event, encoded);
+  if (!event.scopes.empty() || lacks_rows || has_large_rows) return Apply(event, encoded);
   Touch(event.slot);
   Status status = At(event.slot).ApplyOwn(event, rows, encoded);
   if (!status.ok()) At(event.slot).NoteHalfApplied(event);

@@ -23,6 +23,7 @@ void Shelf::Add(std::string_view row_key, const TouchedRow& row) {
   out.PutBytes(row_key);
   out.PutU8(row.stood ? 1 : 0);
   out.PutU64(row.before.hash);
+  out.PutVarint(row.before.dropped_bytes);
   for (const causality::Row* const state : {&row.before.row, &row.now}) {
     state->empty() ? row_.clear() : causality::EncodeRow(*state, &row_);
     out.PutBytes(row_);
@@ -59,6 +60,7 @@ void Shelf::Read(size_t index, TouchedRow* row) const {
   row->differs = true;
   row->stood = in.GetU8() != 0;
   row->before.hash = in.GetU64();
+  row->before.dropped_bytes = in.GetVarint();
   for (causality::Row* const state : {&row->before.row, &row->now}) {
     const std::string_view bytes = in.GetBytes();
     if (bytes.empty()) state->cells.clear();

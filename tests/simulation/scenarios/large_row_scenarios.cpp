@@ -85,6 +85,19 @@ TEST_F(LargeRowScenario, DelTakesBreaks) {
   EXPECT_GT(Times("command paused"), breaks);
 }
 
+// The values that it reads use up the room for old rows, but its event is small.
+TEST_F(LargeRowScenario, ScriptThatHasDroppedOldRowsReadsThemAgain) {
+  SetInOneSlot(6);
+  for (const char* name : {":x", ":y"}) Await(Send(home(0), {"SET", set_ + name, "small"}));
+  const uint64_t reads = Times("old rows of an own event read again");
+  const char* const script =
+      "for i = 0, 5 do redis.call('STRLEN', KEYS[1] .. i) end "
+      "return redis.call('DEL', KEYS[1] .. ':x', KEYS[1] .. ':y')";
+  EXPECT_EQ(RunWatched({"EVAL", script, "1", set_}), ":2\r\n");
+  EXPECT_GT(Times("old rows of an own event read again"), reads);
+  ExpectRowsOnAllNodes(6);
+}
+
 TEST_F(LargeRowScenario, FlushTakesSlices) {
   SetInOneSlot(20);
   EXPECT_EQ(RunWatched({"FLUSHDB"}), "+OK\r\n");
