@@ -83,17 +83,17 @@ TouchedRow& Transaction::TouchPeeked(TouchedRows::const_iterator next) {
   const auto left = std::exchange(newest_, touched_.insert(next, std::move(peeked_)));
   last_loaded_ = &**newest_;
   peeked_ = {};
-  if (left && (touched_.size() > context_.unshelved_rows || !keeps_old_rows()))
-    MayShelve(*left, last_loaded_->first);
+  if (!keeps_old_rows() && left && (*left)->second.differs && open_cursors_ == 0)
+    (*left)->second.before.Drop();
+  if (touched_.size() > context_.unshelved_rows && left) MayShelve(*left, last_loaded_->first);
   return last_loaded_->second;
 }
 
 // A change ends all references to its row.
-void Transaction::MayShelve(TouchedRows::iterator left, std::string_view next_key) {
-  auto& [row_key, touched] = *left;
+void Transaction::MayShelve(TouchedRows::const_iterator left, std::string_view next_key) {
+  const auto& [row_key, touched] = *left;
   if (!touched.differs || open_cursors_ > 0) return;
   if (touched.is_lent && !ORRERY_MUTATION("lent-rows-shelved")) return;
-  if (!keeps_old_rows()) touched.before.Drop();
   if (shelf_ == nullptr) shelf_ = std::make_unique<Shelf>();
   if (!shelf_->Takes(row_key, touched, next_key)) return;
   ORRERY_MARK("changed row shelved");

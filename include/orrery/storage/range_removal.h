@@ -23,8 +23,8 @@ using OnRowRemoval = std::function<Status(std::string_view row_key, const Stored
 /// Moves the cursor past this many rows, or past fewer once they have this many bytes.
 void SkipRows(Cursor* cursor, size_t rows, size_t bytes);
 
-/// The part of a scope that ends where SkipRows stops after `from`, or nothing if no more rows are left. An
-/// empty `from` is the start of the scope.
+/// The part of such a scope that ends where SkipRows stops after `from`, or nothing if no more rows are left.
+/// An empty `from` is the start of the scope.
 std::optional<causality::ScopeRemoval> FrontOfRange(SlotId slot, const causality::ScopeRemoval& scope,
                                                     const std::string& from, size_t rows, size_t bytes,
                                                     const RowStore& store);

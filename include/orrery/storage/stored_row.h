@@ -22,7 +22,7 @@ struct StoredRow {
     row.cells.clear();
     hash = 0;
   }
-  /// Frees the cells. Whoever needs them must read the row again.
+  /// Frees the cells. The replica must then read the row again.
   void Drop() {
     if (!row.empty()) dropped_bytes = std::max<size_t>(std::exchange(row, {}).PayloadBytes(), 1);
   }

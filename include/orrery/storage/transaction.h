@@ -369,7 +369,7 @@ class Transaction {
   TouchedRow& BeginPeeked(std::string_view row_key);
   void ReadPeeked(std::string_view row_key);
   TouchedRow& TouchPeeked(TouchedRows::const_iterator next);
-  void MayShelve(TouchedRows::iterator left, std::string_view next_key);
+  void MayShelve(TouchedRows::const_iterator left, std::string_view next_key);
   TouchedRow* Unshelve(std::string_view row_key, TouchedRows::const_iterator next);
   TouchedRow& Unshelve(size_t index, TouchedRows::const_iterator next);
   bool BringFirstRow();

@@ -20,7 +20,7 @@ class FlushPacer final : public rocksdb::RateLimiter {
     uint64_t logged_bytes = 0;  ///< in all logs so far
     bool is_urgent = false;     ///< memtables pile up
   };
-  /// Stands for a caller that waits for a flush. While one exists, all flushes go at full speed.
+  /// A caller has one while it waits for a flush. Meanwhile, all flushes go at full speed.
   class Waiter {
    public:
     explicit Waiter(FlushPacer* pacer) : pacer_(*pacer) { ++pacer_.waiters_; }
