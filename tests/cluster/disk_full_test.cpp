@@ -127,11 +127,11 @@ TEST(DiskFullTest, NodeStartsOnADiskWithoutAFreeByteAndCanBeEmptied) {
   ASSERT_EQ(cluster.Fill(), kOomReply);
   nodes.Crash(0);
   cluster.disks[0]->Fill();
+  // The start deletes files that the crash has left behind. That must not free the whole reserve.
+  nodes.SetOwnSettings(0, {"--disk-reserve", "24mb"});
   nodes.Start(0);
   ASSERT_TRUE(Eventually([&] { return nodes.Run(0, {"STRLEN", "key0"}) == "30000"; }));
-  // The start deletes files that the crash has left behind. Now and then, that frees the whole reserve.
-  const std::string reply = nodes.Run(0, {"SET", "k", "v"});
-  EXPECT_TRUE(reply == kOomReply || (reply == "OK" && cluster.HasFreeMegabytes(0, 16))) << reply;
+  EXPECT_EQ(nodes.Run(0, {"SET", "k", "v"}), kOomReply);
   EXPECT_EQ(nodes.Run(0, {"FLUSHALL"}), "OK");
   EXPECT_TRUE(Eventually([&] { return nodes.Run(0, {"SET", "k", "v"}) == "OK"; }, 60));
 }
