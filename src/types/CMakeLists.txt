@@ -10,6 +10,7 @@ orrery_module(types
     values/sorted_sets/geohash.cpp values/sorted_sets/zset_order.cpp values/sorted_sets/zset_score.cpp
     values/sorted_sets/zset_type.cpp
     values/streams/consumer_group.cpp values/streams/group_cursor.cpp values/streams/stream_id.cpp
+    values/streams/pending_index.cpp
     values/streams/stream_index.cpp values/streams/stream_rows.cpp values/streams/stream_trimming.cpp
     values/streams/stream_type.cpp values/streams/stream_value.cpp values/streams/stream_export.cpp
     values/strings/causal_context.cpp values/strings/chunked_value.cpp values/strings/hyperloglog.cpp

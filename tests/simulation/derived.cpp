@@ -1,10 +1,13 @@
 #include "simulation/derived.h"
 
+#include <algorithm>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <vector>
 
+#include "orrery/base/codec.h"
 #include "orrery/storage/logical_bytes.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/storage/transaction.h"
@@ -12,6 +15,8 @@
 #include "orrery/types/derived_index.h"
 #include "orrery/types/key_summary.h"
 #include "storage/memory_database.h"
+#include "types/values/streams/pending_index.h"
+#include "types/values/streams/stream_rows.h"
 
 namespace orrery::simulation {
 namespace {
@@ -19,9 +24,9 @@ namespace {
 using storage::RowStore;
 using storage::Table;
 
-std::map<std::string, std::string> Entries(const RowStore& store, Table table, SlotId slot) {
+std::map<std::string, std::string> Entries(const RowStore& store, Table table, std::string_view prefix) {
   std::map<std::string, std::string> entries;
-  for (auto cursor = store.Scan(table, storage::SlotPrefix(slot)); cursor->Valid(); cursor->Next()) {
+  for (auto cursor = store.Scan(table, prefix); cursor->Valid(); cursor->Next()) {
     entries.emplace(cursor->key(), cursor->value());
   }
   return entries;
@@ -50,15 +55,12 @@ bool Agree(const types::KeySummary& kept, const types::KeySummary& computed) {
   return true;
 }
 
-// The elements of a key in the order of its counted index, whatever the shape of the index. REQUIRES: no
-// other code changes the store meanwhile.
-std::vector<std::string> CountedOrder(const RowStore& store, SlotId slot, const std::string& key_prefix,
-                                      storage::RowTag tag) {
+// The keys of a counted index in their order, whatever its shape. REQUIRES: no other code changes the store
+// meanwhile.
+std::vector<std::string> CountedOrder(const RowStore& store, SlotId slot, std::string_view prefix) {
   storage::Transaction::Context context;
   context.slot = slot;
   storage::Transaction transaction(store, context);
-  std::string prefix = key_prefix;
-  prefix.push_back(static_cast<char>(tag));
   types::CountedIndexReader index(&transaction, prefix);
   std::vector<std::string> order;
   index.Ascend(0, [&](std::string_view entry) {
@@ -66,6 +68,26 @@ std::vector<std::string> CountedOrder(const RowStore& store, SlotId slot, const 
     return true;
   });
   return order;
+}
+
+bool AgreeOnPendingEntries(const RowStore& kept, const RowStore& computed, SlotId slot,
+                           const std::string& key_prefix) {
+  const std::string stream =
+      storage::WithSlot(slot, key_prefix) + static_cast<char>(storage::RowTag::kStream);
+  const std::string of_owners = types::PartPrefix(stream, types::StreamPart::kPending);
+  const auto owners = Entries(kept, Table::kIndex, of_owners);
+  if (owners != Entries(computed, Table::kIndex, of_owners)) return false;
+  if (owners.empty())
+    return Entries(kept, Table::kIndex, types::PartPrefix(stream, types::StreamPart::kOwnedIds)).empty();
+  return std::ranges::all_of(owners | std::views::keys, [&](std::string_view owner) {
+    Decoder in(owner.substr(of_owners.size()));
+    in.GetBytes();  // the group
+    const std::string_view consumer = in.GetRaw(in.remaining());
+    owner.remove_prefix(storage::kSlotPrefixBytes);
+    owner.remove_suffix(consumer.size());
+    const std::string ids = types::OwnedIdsPrefix(owner, consumer);
+    return CountedOrder(kept, slot, ids) == CountedOrder(computed, slot, ids);
+  });
 }
 
 }  // namespace
@@ -81,19 +103,20 @@ std::optional<uint64_t> LogicalBytesOf(const RowStore& store, SlotId slot) {
 }
 
 std::string DerivedDifference(const RowStore& store, SlotId slot) {
-  auto all = store.Scan(Table::kRows, storage::SlotPrefix(slot));
+  const std::string of_slot = storage::SlotPrefix(slot);
+  auto all = store.Scan(Table::kRows, of_slot);
   while (all->Valid()) all->Next();
   if (!all->status().ok()) return {};  // damaged, but not reported yet
   storage::MemoryDatabase disk;
   const auto computed = disk.OpenShard();
   std::set<std::string> keys;
-  for (const auto& [key, value] : Entries(store, Table::kRows, slot)) {
+  for (const auto& [key, value] : Entries(store, Table::kRows, of_slot)) {
     computed->Put(Table::kRows, key, value);
     const auto parts = storage::SplitRowKey(std::string_view(key).substr(storage::kSlotPrefixBytes));
     if (parts) keys.emplace(parts->key_prefix);
   }
   if (!types::DerivedIndex().Rebuild(slot, computed.get()).ok()) return {};  // damaged, but not reported yet
-  if (Entries(store, Table::kExpiry, slot) != Entries(*computed, Table::kExpiry, slot))
+  if (Entries(store, Table::kExpiry, of_slot) != Entries(*computed, Table::kExpiry, of_slot))
     return "has wrong expiry times";
   const types::KeyCounts counts = types::CountKeys(slot, 0, store),
                          wanted = types::CountKeys(slot, 0, *computed);
@@ -105,9 +128,11 @@ std::string DerivedDifference(const RowStore& store, SlotId slot) {
     const auto kept = SummaryOf(store, slot, key), wanted_summary = SummaryOf(*computed, slot, key);
     if (kept && wanted_summary && !Agree(*kept, *wanted_summary)) return "has a wrong summary of a key";
     for (const auto tag : {storage::RowTag::kZset, storage::RowTag::kList}) {
-      if (CountedOrder(store, slot, key, tag) != CountedOrder(*computed, slot, key, tag))
+      const std::string tree = key + static_cast<char>(tag);
+      if (CountedOrder(store, slot, tree) != CountedOrder(*computed, slot, tree))
         return "has a wrong index of a sorted set or a list";
     }
+    if (!AgreeOnPendingEntries(store, *computed, slot, key)) return "has a wrong index of pending entries";
   }
   return {};
 }

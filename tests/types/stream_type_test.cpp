@@ -9,6 +9,7 @@
 #include "orrery/types/consumer_group.h"
 #include "orrery/types/dump.h"
 #include "types/two_replicas.h"
+#include "types/values/streams/pending_index.h"
 #include "types/values/streams/stream_index.h"
 #include "types/values/streams/stream_rows.h"
 
@@ -72,6 +73,16 @@ TEST_F(StreamTypeTest, PendingEntriesAreNotCountedWithoutTheirIndex) {
     EXPECT_TRUE(group.Acknowledge({1, 0}));
     EXPECT_EQ(group.PendingCount(), 0U);
   });
+  EXPECT_TRUE(a_.has_found_damage());
+}
+
+TEST_F(StreamTypeTest, LostIdsOfAConsumerAreDamage) {
+  RunEverywhere(AddAndDeliver("12"));
+  const std::string stream = storage::TagPrefix(0, "s", storage::RowTag::kStream);
+  const std::string prefix = GroupPrefix(stream, StreamPart::kPending, "g");
+  a_.store().Delete(storage::Table::kIndex, storage::WithSlot(a_.slot(), OwnedIdsPrefix(prefix, "ann")));
+  a_.database().NoteDamage();
+  Run(a_, [](StreamKey& key) { EXPECT_TRUE(ConsumerGroup(&key, "g").PendingOf("ann", {}, 9).empty()); });
   EXPECT_TRUE(a_.has_found_damage());
 }
 
@@ -286,7 +297,7 @@ TEST_F(StreamTypeTest, TheWalkForOneConsumerSkipsTheBacklogOfOthers) {
     b_.Run([&](storage::Transaction& transaction) {
       const std::string stream = storage::TagPrefix(0, "s", storage::RowTag::kStream);
       const std::string prefix = GroupPrefix(stream, StreamPart::kPending, "g");
-      EXPECT_EQ(CountPendingOf(&transaction, prefix, "bob").least_id, StreamId{all_ms.front()});
+      EXPECT_EQ(OwnedPending(&transaction, prefix, "bob").NextFrom({}), StreamId{all_ms.front()});
     });
   };
   RunEverywhere([](StreamKey& key) { ConsumerGroup(&key, "g").AddPending({{1}, {2}, {3}}, "ann"); });
@@ -302,6 +313,80 @@ TEST_F(StreamTypeTest, TheWalkForOneConsumerSkipsTheBacklogOfOthers) {
   });
   RunEverywhere([](StreamKey& key) { ConsumerGroup(&key, "g").AddPending({{6}, "bob", 0, 1}); });
   expect_start({6});
+}
+
+// Compares each consumer's entries in the range with a walk over all entries of the group.
+void ExpectOwnersAgreeWithWalk(StreamKey& key, StreamRange range = {}) {
+  const ConsumerGroup group(&key, "g");
+  for (const std::string_view consumer : {"", "ann", "anna", "bob"}) {
+    std::vector<StreamId> walked, found;
+    group.VisitPending(range, [&](const PendingEntry& pending) {
+      if (pending.consumer == consumer) walked.push_back(pending.id);
+      return true;
+    });
+    for (const PendingEntry& pending : group.PendingOf(consumer, range, UINT64_MAX))
+      found.push_back(pending.id);
+    EXPECT_EQ(found, walked) << consumer;
+  }
+  std::map<std::string, std::vector<StreamId>> walked, found;
+  group.VisitPending({}, [&](const PendingEntry& pending) {
+    if (walked[pending.consumer].size() < 2) walked[pending.consumer].push_back(pending.id);
+    return true;
+  });
+  for (const auto& [consumer, first] : group.PendingOfEach(2)) {
+    for (const PendingEntry& pending : first) found[consumer].push_back(pending.id);
+  }
+  EXPECT_EQ(found, walked);
+}
+
+TEST_F(StreamTypeTest, EachConsumerFindsItsEntriesAfterRandomChanges) {
+  std::mt19937_64 random(1);
+  const auto draw_id = [&] {
+    const uint64_t sequence = random() % 140;
+    return random() % 4 == 0 ? StreamId{UINT64_MAX, UINT64_MAX - sequence} : StreamId{random() % 3, sequence};
+  };
+  const KeyCommand change = [&](StreamKey& key) {
+    constexpr std::array kRareOwners = {"", "anna", "bob"};
+    ConsumerGroup group(&key, "g");
+    for (int i = 0; i < 10; ++i) {
+      const PendingEntry pending{draw_id(), random() % 6 == 0 ? kRareOwners[random() % 3] : "ann", 0, 1};
+      if (random() % 4 == 0) {
+        group.Acknowledge(pending.id);
+      } else {
+        group.FindPending(pending.id) ? group.UpdatePending(pending) : group.AddPending(pending);
+      }
+    }
+    ExpectOwnersAgreeWithWalk(key);
+    ExpectOwnersAgreeWithWalk(key, {draw_id(), draw_id()});
+  };
+  for (int round = 0; round < 200 && !HasFailure(); ++round) RunApart(change, change);
+}
+
+TEST_F(StreamTypeTest, EntriesThatVersion02OnlyCountedAreFoundByWalking) {
+  const std::string stream = storage::TagPrefix(0, "s", storage::RowTag::kStream);
+  const std::string prefix = GroupPrefix(stream, StreamPart::kPending, "g");
+  const auto deliver = [](uint64_t first_ms, uint64_t count, const std::string& consumer) {
+    return [=](StreamKey& key) {
+      for (uint64_t i = 0; i < count; ++i)
+        ConsumerGroup(&key, "g").AddPending({{first_ms + i}, consumer, 0, 1});
+    };
+  };
+  const auto expect_start_of_bob = [&](StreamId start) {
+    Run(a_, [](StreamKey& key) { ExpectOwnersAgreeWithWalk(key); });
+    a_.Run([&](storage::Transaction& transaction) {
+      EXPECT_EQ(OwnedPending(&transaction, prefix, "bob").NextFrom({}), start);
+    });
+  };
+  Run(a_, deliver(100, 2, "bob"));
+  a_.store().DeletePrefix(storage::Table::kIndex,
+                          storage::WithSlot(a_.slot(), PartPrefix(stream, StreamPart::kOwnedIds)));
+  a_.store().Put(storage::Table::kIndex, storage::WithSlot(a_.slot(), prefix + "bob"), "\x02");
+  Run(a_, deliver(1, 50, "ann"));
+  Run(a_, deliver(200, 1, "bob"));
+  expect_start_of_bob({});
+  Run(a_, [](StreamKey& key) { EXPECT_EQ(ConsumerGroup(&key, "g").RemoveConsumer("bob"), 3U); });
+  Run(a_, deliver(300, 1, "bob"));
+  expect_start_of_bob({300});
 }
 
 TEST_F(StreamTypeTest, AcknowledgementWinsOverAConcurrentClaim) {

@@ -52,6 +52,9 @@ class ConsumerGroup {
   void VisitPendingOf(std::string_view consumer, StreamRange range, const Visitor& visit) const;
   /// The first `count` of one consumer's pending entries in the range. REQUIRES: count > 0.
   std::deque<PendingEntry> PendingOf(std::string_view consumer, StreamRange range, uint64_t count) const;
+  /// The same for each consumer that has pending entries, and for all IDs.
+  using PendingByConsumer = std::map<std::string, std::vector<PendingEntry>>;
+  PendingByConsumer PendingOfEach(uint64_t count) const;
   /// The least and the greatest pending ID. REQUIRES: there is one.
   StreamRange PendingRange() const;
 

@@ -13,7 +13,8 @@ namespace orrery::types {
 class IndexNode;
 
 /// An ordered set of byte strings with lookup by rank. ZRANK, ZRANGE and LINDEX need it, because rows are
-/// either in the wrong order or carry no ranks. Table::kIndex holds one for each key and type that needs it.
+/// either in the wrong order or carry no ranks. Table::kIndex holds one for each key and type that needs it,
+/// and one for the pending entries of each consumer of a stream.
 ///
 /// It is a B+ tree with counts (each inner entry knows how many keys are below it; Knuth, "The Art of
 /// Computer Programming", vol. 3, section 6.2.4, and the order statistics of section 6.2.3). A node is one

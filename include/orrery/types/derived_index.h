@@ -18,9 +18,8 @@ class OpenIndexes;
 
 /// Maintains data derived from rows, so that commands need not scan them: key counts per slot and database
 /// (for DBSIZE), sorted deadlines (for purging), a KeySummary per collection (for the type, HLEN and DEL),
-/// and a CountedIndex for ordered types. The data is stored under the slot's prefix in kCounts, kExpiry and
-/// kIndex, and is never replicated. The first two tables and the summaries' counts are pure functions of the
-/// slot's rows.
+/// and each CountedIndex. The data is stored under the slot's prefix in kCounts, kExpiry and kIndex, and is
+/// never replicated. The first two tables and the summaries' counts are pure functions of the slot's rows.
 class DerivedIndex final : public storage::RowObserver {
  public:
   /// census: gets every change of kCounts, unless it is nullptr.

@@ -64,7 +64,8 @@ void SlotLoad::CheckNextRow(const RowTotals& totals) {
 }
 
 // The index has no totals. But a read of one key cannot skip it, so such reads confirm that a collection has
-// no summary, or no root. A tree notices other missing nodes by its counts.
+// no summary, or no root. A tree notices other missing nodes by its counts. If a type has more trees, it must
+// notice their missing roots itself.
 bool SlotLoad::HasIndexFor(std::string_view key) {
   const std::string_view row_key = key.substr(kSlotPrefixBytes);
   if ((!root_.empty() && key.starts_with(root_)) || !IsCollectionRow(row_key)) return true;

@@ -218,6 +218,12 @@ OpenIndex& IndexOf(const storage::Transaction& transaction) {
   return without_observer.Of(transaction.store_before());
 }
 
+storage::Transaction::DerivedCursor ScanIndexBytes(storage::Transaction* transaction, std::string_view prefix,
+                                                   std::string_view from) {
+  IndexOf(*transaction).WriteBytes();
+  return transaction->ScanDerived(Table::kIndex, prefix, from);
+}
+
 const KeySummary& ReadSummary(storage::Transaction* transaction, std::string_view key_prefix) {
   const auto summary = IndexOf(*transaction).Summary(transaction->context().slot, key_prefix);
   if (summary.ok()) return **summary;

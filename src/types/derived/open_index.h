@@ -129,5 +129,8 @@ class OpenIndexes final : public storage::DeferredEntries {
 
 /// The index as it was before the transaction's command. Valid until the next call.
 OpenIndex& IndexOf(const storage::Transaction& transaction);
+/// Scans the entries of that index that ChangeBytes maintains.
+storage::Transaction::DerivedCursor ScanIndexBytes(storage::Transaction* transaction, std::string_view prefix,
+                                                   std::string_view from = {});
 
 }  // namespace orrery::types

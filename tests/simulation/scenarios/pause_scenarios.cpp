@@ -61,6 +61,31 @@ TEST(KeyWalkScenario, FastCommandAmongManyDeletedRowsPauses) {
   EXPECT_TRUE(ReplyAmongDeletedRows({"SPOP"}).starts_with("$4\r\n149"));
 }
 
+TEST(KeyWalkScenario, ConsumerSkipsItsAcknowledgedEntriesWithoutAWalk) {
+  Options options = Scenario::Sizes();
+  options.shard.rows_between_breaks = 20;
+  Scenario s(options);
+  s.RunFor(kNoticedUs);
+  const auto run = [&](const Command& command) { return s.Await(s.Send(s.home(0), command)); };
+  const std::string stream = s.Key('m');
+  Command acknowledge = {"XACK", stream, "g"};
+  for (int ms = 1; ms <= 300; ++ms) {
+    run({"XADD", stream, std::to_string(ms), "f", "v"});
+    if (ms > 1 && ms < 300) acknowledge.push_back(std::to_string(ms));
+  }
+  run({"XGROUP", "CREATE", stream, "g", "0"});
+  run({"XREADGROUP", "GROUP", "g", "c", "STREAMS", stream, ">"});
+  s.Settle();
+  s.cluster().node(s.home(0)).StoreOf(s.slot()).ForgetCachedRows();
+  EXPECT_EQ(run(acknowledge), ":298\r\n");
+  const uint64_t paused = Times("command paused");
+  EXPECT_TRUE(
+      run({"XPENDING", stream, "g", "(1-0", "+", "9", "c"}).starts_with("*1\r\n*4\r\n$5\r\n300-0\r\n"));
+  EXPECT_EQ(Times("command paused"), paused);
+  EXPECT_TRUE(run({"XPENDING", stream, "g", "(1-0", "+", "9"}).starts_with("*1\r\n"));
+  EXPECT_GT(Times("command paused"), paused);
+}
+
 TEST(KeyWalkScenario, ManyDrawsFromFewRowsMakeItPause) {
   Options options = Scenario::Sizes();
   options.shard.rows_between_breaks = 200;

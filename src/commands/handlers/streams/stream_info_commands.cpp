@@ -1,5 +1,6 @@
 // XINFO (https://redis.io/commands/xinfo/).
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -74,24 +75,14 @@ std::optional<uint64_t> ActiveTime(const ConsumerGroup& group, std::string_view 
 void ReplyFullGroup(CommandContext& context, std::string_view name, const ConsumerGroup& group,
                     uint64_t count) {
   ReplyWriter* const reply = &context.reply;
-  std::vector<PendingEntry> first;
-  std::map<std::string, std::vector<PendingEntry>> first_by_owner;
   auto counts = group.PendingCounts();
-  uint64_t total = 0, wanted = 0;
-  for (const auto& [consumer, owned] : counts) {
-    total += owned;
-    wanted += std::min(owned, count);
-    first_by_owner[consumer].reserve(std::min(owned, count));
-    context.transaction.MayTakeBreak();
-  }
+  auto first_by_owner = group.PendingOfEach(count);
+  const uint64_t total = group.PendingCount();
+  std::vector<PendingEntry> first;
   first.reserve(std::min(total, count));
-  // The first entries of the group are among the first ones of their owners.
   group.VisitPending({}, [&](const PendingEntry& pending) {
-    std::vector<PendingEntry>& of_owner = first_by_owner[pending.consumer];
-    if (first.size() < count) first.push_back(pending);
-    if (of_owner.size() == count) return true;
-    of_owner.push_back(pending);
-    return --wanted > 0;
+    first.push_back(pending);
+    return first.size() < count;
   });
   reply->Map(7);
   InfoText(reply, "name", name);

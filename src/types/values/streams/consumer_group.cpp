@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "orrery/base/marks.h"
-#include "types/values/streams/stream_index.h"
+#include "types/values/streams/pending_index.h"
 #include "types/values/streams/stream_rows.h"
 
 namespace orrery::types {
@@ -55,10 +55,7 @@ ConsumerTimes ConsumerGroup::Consumers() const {
 
 uint64_t ConsumerGroup::ConsumerCount() const {
   uint64_t count = 0;
-  transaction_.Scan(consumers_prefix_, {}, [&](std::string_view /*key*/, const Row& row) {
-    count += row.HasValue() ? 1 : 0;
-    return true;
-  });
+  transaction_.ScanShown(consumers_prefix_, {}, [&](std::string_view, const auto&) { return ++count, true; });
   return count;
 }
 
@@ -126,16 +123,21 @@ void ConsumerGroup::VisitPending(StreamRange range, const Visitor& visit) const 
                     });
 }
 
-// No index has the entries of one consumer. But the walk skips those that others got earlier, such as the
-// backlog of a dead consumer, and ends at the consumer's last one.
+// Walks the group's entries while many are the consumer's, and lets the index skip the rest.
 void ConsumerGroup::VisitPendingOf(std::string_view consumer, StreamRange range, const Visitor& visit) const {
-  const OwnedPending owned = CountPendingOf(&transaction_, pending_prefix_, consumer);
-  range.first = std::max(range.first, owned.least_id);
-  uint64_t left = owned.count;
-  if (left == 0 || range.last < range.first) return;
-  VisitPending(range, [&](const PendingEntry& pending) {
-    return pending.consumer != consumer || (visit(pending) && --left > 0);
-  });
+  constexpr size_t kStepsPerSkip = 8;  // a skip descends the index and seeks
+  const OwnedPending owned(&transaction_, pending_prefix_, consumer);
+  uint64_t left = owned.count();
+  for (std::optional<StreamId> from = range.first; from && left > 0;) {
+    const std::optional<StreamId> first = owned.NextFrom(*std::exchange(from, std::nullopt));
+    if (!first || *first > range.last) return;
+    size_t of_others = 0;
+    VisitPending({*first, range.last}, [&](const PendingEntry& pending) {
+      if (pending.consumer == consumer) return of_others = 0, visit(pending) && --left > 0;
+      if (++of_others < kStepsPerSkip || !owned.has_ids()) return true;
+      return from = pending.id.Next(), false;
+    });
+  }
 }
 
 std::deque<PendingEntry> ConsumerGroup::PendingOf(std::string_view consumer, StreamRange range,
@@ -146,6 +148,35 @@ std::deque<PendingEntry> ConsumerGroup::PendingOf(std::string_view consumer, Str
     return owned.size() < count;
   });
   return owned;
+}
+
+// The consumers whose IDs are not in the index share one walk.
+ConsumerGroup::PendingByConsumer ConsumerGroup::PendingOfEach(uint64_t count) const {
+  PendingByConsumer found, walked;
+  uint64_t left = 0;
+  VisitPendingCounts([&](const std::string& consumer, uint64_t owned) {
+    const uint64_t wanted = std::min(owned, count);
+    const bool has_ids = OwnedPending(&transaction_, pending_prefix_, consumer).has_ids();
+    std::vector<PendingEntry>& first = (has_ids ? found : walked)[consumer];
+    first.reserve(wanted);
+    if (has_ids) {
+      VisitPendingOf(consumer, {}, [&](const PendingEntry& pending) {
+        first.push_back(pending);
+        return first.size() < wanted;
+      });
+    } else {
+      left += wanted;
+    }
+  });
+  if (left == 0) return found;
+  VisitPending({}, [&](const PendingEntry& pending) {
+    const auto of_owner = walked.find(pending.consumer);
+    if (of_owner == walked.end() || of_owner->second.size() == count) return true;
+    of_owner->second.push_back(pending);
+    return --left > 0;
+  });
+  found.merge(walked);
+  return found;
 }
 
 // Rows can only be scanned forward, so this finds the greatest ID by binary search.

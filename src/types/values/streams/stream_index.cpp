@@ -1,14 +1,12 @@
 #include "types/values/streams/stream_index.h"
 
 #include <algorithm>
-#include <map>
-#include <utility>
-#include <vector>
 
 #include "orrery/base/codec.h"
 #include "orrery/base/marks.h"
 #include "orrery/storage/slot_row_key.h"
 #include "types/derived/open_index.h"
+#include "types/values/streams/pending_index.h"
 #include "types/values/streams/stream_rows.h"
 
 namespace orrery::types {
@@ -67,7 +65,8 @@ Status CountInRun(std::string_view key, StreamId id, const Cell& cell, bool is_a
   return Status::Ok();
 }
 
-Status IndexEntry(const storage::ObservedChange& change, std::string_view prefix, OpenIndex* index) {
+Status IndexEntry(const storage::ObservedChange& change, OpenIndex* index) {
+  const std::string_view prefix = change.row_key.substr(0, change.row_key.size() - StreamId::kBytes);
   for (const bool is_added : {false, true}) {
     for (const Cell& cell : (is_added ? change.after : change.before).cells) {
       if ((is_added ? change.before : change.after).Find(cell.id()) != nullptr) continue;
@@ -79,68 +78,8 @@ Status IndexEntry(const storage::ObservedChange& change, std::string_view prefix
   return Status::Ok();
 }
 
-// Earlier versions wrote no bound.
-OwnedPending DecodeOwned(std::string_view bytes) {
-  Decoder in(bytes);
-  const uint64_t count = in.GetVarint();
-  return {count, in.done() ? StreamId() : StreamId::FromBytes(in.GetRaw(StreamId::kBytes))};
-}
-
-Status IndexPending(const storage::ObservedChange& change, std::string_view prefix, OpenIndex* index) {
-  for (const bool is_added : {false, true}) {
-    const auto pending = PendingOfRow(change.row_key, is_added ? change.after : change.before);
-    if (!pending) continue;
-    const auto entry = index->ChangeBytes(storage::SlotRowKey(change.slot, prefix, pending->consumer).view());
-    if (!entry.ok()) return entry.status();
-    std::string& bytes = **entry;
-    OwnedPending owned = bytes.empty() ? OwnedPending() : DecodeOwned(bytes);
-    bytes.clear();
-    if (!is_added && owned.count <= 1) continue;
-    is_added ? owned.Add(pending->id) : owned.RemoveOne();
-    Encoder out(&bytes);
-    out.PutVarint(owned.count);
-    out.PutRaw({owned.least_id.ToBytes().data(), StreamId::kBytes});
-  }
-  return Status::Ok();
-}
-
 bool NamesPart(std::string_view element, StreamPart part) {
   return element.size() == 1 && IsPart(element, part);
-}
-
-storage::Transaction::DerivedCursor ScanIndex(storage::Transaction* transaction, std::string_view prefix,
-                                              std::string_view from = {}) {
-  IndexOf(*transaction).WriteBytes();
-  return transaction->ScanDerived(Table::kIndex, prefix, from);
-}
-
-using StoredOwners = std::vector<std::pair<std::string, OwnedPending>>;
-
-// As they were before this command. from: a consumer.
-StoredOwners ReadOwners(storage::Transaction* transaction, std::string_view pending_prefix,
-                        std::string_view from, size_t count) {
-  StoredOwners owners;
-  if (transaction->IsRemoved(pending_prefix)) return owners;
-  const auto cursor = ScanIndex(transaction, pending_prefix, std::string(pending_prefix).append(from));
-  for (; cursor->Valid() && owners.size() < count; cursor->Next()) {
-    owners.emplace_back(cursor->key().substr(storage::kSlotPrefixBytes + pending_prefix.size()),
-                        DecodeOwned(cursor->value()));
-  }
-  if (!cursor->status().ok()) transaction->Fail(cursor->status());
-  return owners;
-}
-
-// What this command has changed. A count wraps around if it has removed more than it has added.
-std::map<std::string, OwnedPending> OwnChanges(storage::Transaction* transaction,
-                                               std::string_view pending_prefix) {
-  std::map<std::string, OwnedPending> counts;
-  transaction->VisitOwn(pending_prefix, [&](std::string_view key, bool stood, const Row& now) {
-    if (const auto pending = PendingOfRow(key, now)) counts[pending->consumer].Add(pending->id);
-    if (!stood) return;
-    if (const auto pending = PendingOfRow(key, transaction->GetBefore(key)))
-      counts[pending->consumer].RemoveOne();
-  });
-  return counts;
 }
 
 // True as long as the watermark's writer stays the slot's only coordinator.
@@ -155,7 +94,7 @@ bool HasSeenWholeSlot(const Watermark& mark, const storage::Transaction::Context
 // Visits the runs that may hold unseen entries, and seeks past the others.
 void VisitUnseenRuns(storage::Transaction* transaction, const std::string& prefix, const Watermark& mark,
                      const std::function<void(StreamId least_id)>& visit) {
-  auto cursor = ScanIndex(transaction, prefix);
+  auto cursor = ScanIndexBytes(transaction, prefix);
   while (cursor->Valid()) {
     const std::string_view key = cursor->key().substr(storage::kSlotPrefixBytes);
     Decoder in(key.substr(prefix.size()));
@@ -179,12 +118,11 @@ Status IndexStreamRow(const ElementChange& change) {
   const bool is_entry = IsPart(element, StreamPart::kEntry);
   if (!is_entry && !IsPart(element, StreamPart::kPending)) return Status::Ok();
   if (element.size() <= StreamId::kBytes) return Status::Corruption("stream row has no ID");
-  const std::string_view prefix = row.row_key.substr(0, row.row_key.size() - StreamId::kBytes);
-  if (!is_entry) return IndexPending(row, prefix, change.index);
+  if (!is_entry) return IndexPendingRow(change);
   uint64_t& entries = change.summary->of(storage::RowTag::kStream).entries;
   entries = entries + (row.after.HasValue() ? 1 : 0) - (row.before.HasValue() ? 1 : 0);
   change.summary->stream_id_bound = std::max(change.summary->stream_id_bound, IdOfRow(row.row_key));
-  return IndexEntry(row, prefix, change.index);
+  return IndexEntry(row, change.index);
 }
 
 storage::Audience AudienceOfStreamRow(std::string_view element) {
@@ -218,32 +156,6 @@ uint64_t CountEntries(storage::Transaction* transaction, std::string_view stream
                           count = count + (now.HasValue() ? 1 : 0) - (stood ? 1 : 0);
                         });
   return count;
-}
-
-// Reads some consumers at a time, because a cursor prevents breaks.
-void VisitPendingCounts(storage::Transaction* transaction, std::string_view pending_prefix,
-                        const ConsumerGroup::CountVisitor& visit) {
-  constexpr size_t kOwnersAtOnce = 256;
-  auto owners = OwnChanges(transaction, pending_prefix);
-  for (std::optional<std::string> from = ""; from;) {
-    const StoredOwners stored = ReadOwners(transaction, pending_prefix, *from, kOwnersAtOnce);
-    if (!transaction->status().ok()) return;  // the own changes alone are no counts
-    for (const auto& [consumer, owned] : stored) owners[consumer].count += owned.count;
-    from = stored.size() < kOwnersAtOnce ? std::nullopt : std::optional(stored.back().first + '\0');
-    for (auto it = owners.begin(); it != owners.end() && (!from || it->first < *from);
-         it = owners.erase(it)) {
-      if (it->second.count > 0) visit(it->first, it->second.count);
-      transaction->MayTakeBreak();
-    }
-  }
-}
-
-OwnedPending CountPendingOf(storage::Transaction* transaction, std::string_view pending_prefix,
-                            std::string_view consumer) {
-  const OwnedPending own = OwnChanges(transaction, pending_prefix)[std::string(consumer)];
-  const StoredOwners stored = ReadOwners(transaction, pending_prefix, consumer, 1);
-  if (stored.empty() || stored[0].first != consumer) return own;
-  return {stored[0].second.count + own.count, std::min(stored[0].second.least_id, own.least_id)};
 }
 
 std::optional<StreamId> LeastUnseenId(storage::Transaction* transaction, std::string_view stream,

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,9 +11,9 @@
 
 namespace orrery::types {
 
-// The derived data of a stream, in Table::kIndex (docs/internals/storage.md): its length, the number of
-// pending entries of each consumer, and a coarse map from dots to entry IDs. The readers include the
-// command's own changes. `stream` is the storage::TagPrefix of the key.
+// The derived data of a stream, in Table::kIndex (docs/internals/storage.md): its length, a coarse map from
+// dots to entry IDs, and what pending_index.h describes. The readers include the command's own changes.
+// `stream` is the storage::TagPrefix of the key.
 
 /// For the table of types.
 [[nodiscard]] Status IndexStreamRow(const ElementChange& change);
@@ -24,24 +23,7 @@ bool IsAboveAllEntries(std::string_view element, const KeySummary& summary);
 std::optional<uint64_t> RowsOfStreamPart(std::string_view part, std::string_view from,
                                          const TagSummary& totals);
 
-/// The pending entries of one consumer.
-struct OwnedPending {
-  void Add(StreamId id) {
-    ++count;
-    least_id = std::min(least_id, id);
-  }
-  void RemoveOne() { --count; }
-
-  uint64_t count = 0;
-  StreamId least_id = StreamId::Max();  ///< a lower bound: it rises only when the consumer has no entry left
-};
-
 uint64_t CountEntries(storage::Transaction* transaction, std::string_view stream);
-/// See ConsumerGroup. `pending_prefix` is the prefix of one group's pending entries.
-void VisitPendingCounts(storage::Transaction* transaction, std::string_view pending_prefix,
-                        const ConsumerGroup::CountVisitor& visit);
-OwnedPending CountPendingOf(storage::Transaction* transaction, std::string_view pending_prefix,
-                            std::string_view consumer);
 /// A lower bound on the IDs of the entries that the watermark's writer has not seen. nullopt if there are
 /// none.
 std::optional<StreamId> LeastUnseenId(storage::Transaction* transaction, std::string_view stream,

@@ -13,7 +13,14 @@ namespace orrery::types {
 // The keys and payloads of a stream's rows (docs/internals/storage.md). Pure.
 
 /// The first byte of a row key's element. These numbers are stored: never reuse one.
-enum class StreamPart : char { kEntry = 1, kState = 2, kGroup = 3, kConsumer = 4, kPending = 5 };
+enum class StreamPart : char {
+  kEntry = 1,
+  kState = 2,
+  kGroup = 3,
+  kConsumer = 4,
+  kPending = 5,
+  kOwnedIds = 6,  ///< only in the index
+};
 
 inline bool IsPart(std::string_view element, StreamPart part) {
   return element.starts_with(static_cast<char>(part));
