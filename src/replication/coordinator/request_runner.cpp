@@ -46,9 +46,9 @@ bool MayTakeLongWithFewRows(const ShardContext& context, const SlotReplica& repl
     if (context.store->MayLack(request.slot) || (may_have_count && !context.executor->IsFast(request)))
       return true;
   }
-  constexpr size_t kManyKeys = 64;
+  constexpr size_t kManyWords = 64;  // any of them may be a key
   if (request.args.size() < 2) return false;
-  if (request.args.size() > kManyKeys) return !ORRERY_MUTATION("many-strings-in-one-step");
+  if (request.args.size() > kManyWords) return !ORRERY_MUTATION("many-strings-in-one-step");
   if (request.args.size() > 2 && context.executor->MayComputeLong(request))
     return !ORRERY_MUTATION("lcs-in-one-step");
   const bool walks_keys = IsInternalRequest(InternalRequest::kScan, request) ||

@@ -247,6 +247,10 @@ Status SlotReplica::WriteRows(const std::vector<KeyedUpdate>& updates) {
   return Status::Ok();
 }
 
+bool SlotReplica::IsKnownNew(const RowChange& change) const {
+  return change.removed.empty() && observer_->IsKnownAbsent(id_, change.row_key, *store_);
+}
+
 // Strings are in chunks above a few hundred KB, so it takes several to make a long step.
 bool SlotReplica::ChangesLargeRows(const Event& event, const SliceSizes& sizes) const {
   const std::span<const RowChange> changes = event.changes;
@@ -255,7 +259,7 @@ bool SlotReplica::ChangesLargeRows(const Event& event, const SliceSizes& sizes) 
   for (size_t i = 0; i < changes.size() && bytes <= sizes.unsliced_bytes_max; ++i) {
     if (i % kPrefetchedRows == 0) PrefetchFirstRows(*store_, id_, changes.subspan(i));
     const RowChange& change = changes[i];
-    if (change.removed.empty() && observer_->IsKnownAbsent(id_, change.row_key, *store_)) continue;
+    if (IsKnownNew(change)) continue;
     const auto old = store_->View(Table::kRows, storage::SlotRowKey(id_, change.row_key).view());
     bytes += old.ok() && *old ? (*old)->size() : 0;
   }
@@ -270,7 +274,7 @@ Status SlotReplica::ReadUpdates(std::span<const RowChange> changes, std::vector<
     if (changes.size() > 1 && i % kPrefetchedRows == 0) PrefetchFirstRows(*store_, id_, changes.subspan(i));
     const RowChange& change = changes[i];
     auto& [before, after] = (*updates)[i];
-    if (change.removed.empty() && observer_->IsKnownAbsent(id_, change.row_key, *store_)) {
+    if (IsKnownNew(change)) {
       before.Clear();
     } else if (Status s = ReadStoredRow(*store_, id_, change.row_key, &before); !s.ok()) {
       return s;

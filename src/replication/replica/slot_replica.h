@@ -281,6 +281,7 @@ class SlotReplica {
   void TellWatchers(std::string_view row_key, const causality::Row& before, const causality::Row& after);
   Status EraseRows(std::string_view prefix) { return WalkWhole({std::string(prefix), clock_}); }
   void EraseAllRows();
+  bool IsKnownNew(const causality::RowChange& change) const;
   /// Overwrites *updates with the row before and after each change. Stops early once the old rows have
   /// bytes_max.
   Status ReadUpdates(std::span<const causality::RowChange> changes, std::vector<storage::RowUpdate>* updates,
