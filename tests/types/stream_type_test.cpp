@@ -333,8 +333,9 @@ void ExpectOwnersAgreeWithWalk(StreamKey& key, StreamRange range = {}) {
     if (walked[pending.consumer].size() < 2) walked[pending.consumer].push_back(pending.id);
     return true;
   });
-  for (const auto& [consumer, first] : group.PendingOfEach(2)) {
-    for (const PendingEntry& pending : first) found[consumer].push_back(pending.id);
+  for (const auto& [consumer, summary] : group.PendingOfEach(2)) {
+    EXPECT_EQ(summary.total, group.PendingOf(consumer, {}, UINT64_MAX).size());
+    for (const PendingEntry& pending : summary.first) found[consumer].push_back(pending.id);
   }
   EXPECT_EQ(found, walked);
 }

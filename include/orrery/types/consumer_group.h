@@ -13,6 +13,12 @@
 
 namespace orrery::types {
 
+/// The pending entries of a consumer or a group.
+struct PendingSummary {
+  uint64_t total = 0;
+  std::vector<PendingEntry> first;
+};
+
 /// A consumer group of a stream: its cursor, a row for each consumer, and a row for each pending entry. Lives
 /// on a command's stack; the stream must outlive it. All functions but Create require exists().
 class ConsumerGroup {
@@ -52,9 +58,8 @@ class ConsumerGroup {
   void VisitPendingOf(std::string_view consumer, StreamRange range, const Visitor& visit) const;
   /// The first `count` of one consumer's pending entries in the range. REQUIRES: count > 0.
   std::deque<PendingEntry> PendingOf(std::string_view consumer, StreamRange range, uint64_t count) const;
-  /// The same for each consumer that has pending entries, and for all IDs.
-  using PendingByConsumer = std::map<std::string, std::vector<PendingEntry>>;
-  PendingByConsumer PendingOfEach(uint64_t count) const;
+  /// For each consumer that has pending entries, with the first `count` of them. REQUIRES: count > 0.
+  std::map<std::string, PendingSummary> PendingOfEach(uint64_t count) const;
   /// The least and the greatest pending ID. REQUIRES: there is one.
   StreamRange PendingRange() const;
 

@@ -50,13 +50,12 @@ void InfoCounters(ReplyWriter* reply, const StreamKey& key) {
 }
 
 // Two fields.
-void InfoPending(CommandContext& context, uint64_t total, const std::vector<PendingEntry>& first,
-                 bool with_owners) {
+void InfoPending(CommandContext& context, const types::PendingSummary& summary, bool with_owners) {
   ReplyWriter* const reply = &context.reply;
-  InfoNumber(reply, "pel-count", total);
+  InfoNumber(reply, "pel-count", summary.total);
   reply->BulkString("pending");
-  reply->Array(first.size());
-  for (const PendingEntry& pending : first) {
+  reply->Array(summary.first.size());
+  for (const PendingEntry& pending : summary.first) {
     reply->Array(with_owners ? 4 : 3);
     reply->BulkString(pending.id.ToText());
     if (with_owners) reply->BulkString(pending.consumer);
@@ -75,19 +74,21 @@ std::optional<uint64_t> ActiveTime(const ConsumerGroup& group, std::string_view 
 void ReplyFullGroup(CommandContext& context, std::string_view name, const ConsumerGroup& group,
                     uint64_t count) {
   ReplyWriter* const reply = &context.reply;
-  auto counts = group.PendingCounts();
-  auto first_by_owner = group.PendingOfEach(count);
-  const uint64_t total = group.PendingCount();
-  std::vector<PendingEntry> first;
-  first.reserve(std::min(total, count));
+  auto by_owner = group.PendingOfEach(count);
+  types::PendingSummary all;
+  for (const auto& [consumer, owned] : by_owner) {
+    all.total += owned.total;
+    context.transaction.MayTakeBreak();
+  }
+  all.first.reserve(std::min(all.total, count));
   group.VisitPending({}, [&](const PendingEntry& pending) {
-    first.push_back(pending);
-    return first.size() < count;
+    all.first.push_back(pending);
+    return all.first.size() < count;
   });
   reply->Map(7);
   InfoText(reply, "name", name);
   InfoPosition(reply, group.cursor());
-  InfoPending(context, total, first, /*with_owners=*/true);
+  InfoPending(context, all, /*with_owners=*/true);
   const types::ConsumerTimes consumers = group.Consumers();
   reply->BulkString("consumers");
   reply->Array(consumers.size());
@@ -96,7 +97,7 @@ void ReplyFullGroup(CommandContext& context, std::string_view name, const Consum
     InfoText(reply, "name", consumer);
     InfoNumber(reply, "seen-time", seen_ms);
     InfoNumber(reply, "active-time", ActiveTime(group, consumer).value_or(kNeverActive));
-    InfoPending(context, counts[consumer], first_by_owner[consumer], /*with_owners=*/false);
+    InfoPending(context, by_owner[consumer], /*with_owners=*/false);
   }
 }
 

@@ -13,6 +13,28 @@ namespace orrery::types {
 using causality::Cell;
 using causality::Row;
 
+namespace {
+
+// Walks the group's entries while many are the consumer's, and lets the index skip the rest.
+void VisitOwned(const ConsumerGroup& group, const OwnedPending& owned, StreamRange range,
+                const ConsumerGroup::Visitor& visit) {
+  constexpr size_t kStepsPerSkip = 8;  // a skip descends the index and seeks
+  uint64_t left = owned.count();
+  for (std::optional<StreamId> from = range.first; from && left > 0;) {
+    const std::optional<StreamId> first = owned.NextFrom(*from);
+    if (!first || *first > range.last) return;
+    from.reset();  // only a skip goes on
+    size_t of_others = 0;
+    group.VisitPending({*first, range.last}, [&](const PendingEntry& pending) {
+      if (pending.consumer == owned.consumer()) return of_others = 0, visit(pending) && --left > 0;
+      if (++of_others < kStepsPerSkip || !owned.has_ids()) return true;
+      return from = pending.id.Next(), false;
+    });
+  }
+}
+
+}  // namespace
+
 ConsumerGroup::ConsumerGroup(StreamKey* stream, std::string_view name)
     : stream_(*stream),
       transaction_(stream->transaction()),
@@ -123,21 +145,8 @@ void ConsumerGroup::VisitPending(StreamRange range, const Visitor& visit) const 
                     });
 }
 
-// Walks the group's entries while many are the consumer's, and lets the index skip the rest.
 void ConsumerGroup::VisitPendingOf(std::string_view consumer, StreamRange range, const Visitor& visit) const {
-  constexpr size_t kStepsPerSkip = 8;  // a skip descends the index and seeks
-  const OwnedPending owned(&transaction_, pending_prefix_, consumer);
-  uint64_t left = owned.count();
-  for (std::optional<StreamId> from = range.first; from && left > 0;) {
-    const std::optional<StreamId> first = owned.NextFrom(*std::exchange(from, std::nullopt));
-    if (!first || *first > range.last) return;
-    size_t of_others = 0;
-    VisitPending({*first, range.last}, [&](const PendingEntry& pending) {
-      if (pending.consumer == consumer) return of_others = 0, visit(pending) && --left > 0;
-      if (++of_others < kStepsPerSkip || !owned.has_ids()) return true;
-      return from = pending.id.Next(), false;
-    });
-  }
+  VisitOwned(*this, OwnedPending(&transaction_, pending_prefix_, consumer), range, visit);
 }
 
 std::deque<PendingEntry> ConsumerGroup::PendingOf(std::string_view consumer, StreamRange range,
@@ -151,18 +160,19 @@ std::deque<PendingEntry> ConsumerGroup::PendingOf(std::string_view consumer, Str
 }
 
 // The consumers whose IDs are not in the index share one walk.
-ConsumerGroup::PendingByConsumer ConsumerGroup::PendingOfEach(uint64_t count) const {
-  PendingByConsumer found, walked;
+std::map<std::string, PendingSummary> ConsumerGroup::PendingOfEach(uint64_t count) const {
+  std::map<std::string, PendingSummary> found, walked;
   uint64_t left = 0;
-  VisitPendingCounts([&](const std::string& consumer, uint64_t owned) {
-    const uint64_t wanted = std::min(owned, count);
-    const bool has_ids = OwnedPending(&transaction_, pending_prefix_, consumer).has_ids();
-    std::vector<PendingEntry>& first = (has_ids ? found : walked)[consumer];
-    first.reserve(wanted);
-    if (has_ids) {
-      VisitPendingOf(consumer, {}, [&](const PendingEntry& pending) {
-        first.push_back(pending);
-        return first.size() < wanted;
+  VisitPendingCounts([&](const std::string& consumer, uint64_t total) {
+    const OwnedPending owned(&transaction_, pending_prefix_, consumer);
+    const uint64_t wanted = std::min(total, count);
+    PendingSummary& summary = (owned.has_ids() ? found : walked)[consumer];
+    summary.total = total;
+    summary.first.reserve(wanted);
+    if (owned.has_ids()) {
+      VisitOwned(*this, owned, {}, [&](const PendingEntry& pending) {
+        summary.first.push_back(pending);
+        return summary.first.size() < wanted;
       });
     } else {
       left += wanted;
@@ -171,8 +181,8 @@ ConsumerGroup::PendingByConsumer ConsumerGroup::PendingOfEach(uint64_t count) co
   if (left == 0) return found;
   VisitPending({}, [&](const PendingEntry& pending) {
     const auto of_owner = walked.find(pending.consumer);
-    if (of_owner == walked.end() || of_owner->second.size() == count) return true;
-    of_owner->second.push_back(pending);
+    if (of_owner == walked.end() || of_owner->second.first.size() == count) return true;
+    of_owner->second.first.push_back(pending);
     return --left > 0;
   });
   found.merge(walked);

@@ -48,9 +48,9 @@ Result<bool> CountForOwner(std::string_view key, bool is_added, OpenIndex* index
   return owner.has_ids;
 }
 
-Status IndexForOwner(const ElementChange& change, std::string_view consumer, bool is_added) {
+Status IndexForOwner(const ElementChange& change, std::string_view prefix, std::string_view consumer,
+                     bool is_added) {
   const storage::ObservedChange& row = change.row;
-  const std::string_view prefix = row.row_key.substr(0, row.row_key.size() - StreamId::kBytes);
   const auto has_ids =
       CountForOwner(storage::SlotRowKey(row.slot, prefix, consumer).view(), is_added, change.index);
   if (!has_ids.ok() || !*has_ids) return has_ids.status();
@@ -100,16 +100,17 @@ std::string OwnedIdsPrefix(std::string_view pending_prefix, std::string_view con
   return prefix;
 }
 
-Status IndexPendingRow(const ElementChange& change) {
+Status IndexPendingRow(const ElementChange& change, std::string_view pending_prefix) {
   const auto before = PendingOfRow(change.row.row_key, change.row.before);
   const auto after = PendingOfRow(change.row.row_key, change.row.after);
   if (before && after &&
       (before->consumer == after->consumer || ORRERY_MUTATION("claimed-entries-are-not-indexed")))
     return Status::Ok();
   if (before) {
-    if (Status s = IndexForOwner(change, before->consumer, /*is_added=*/false); !s.ok()) return s;
+    if (Status s = IndexForOwner(change, pending_prefix, before->consumer, /*is_added=*/false); !s.ok())
+      return s;
   }
-  return after ? IndexForOwner(change, after->consumer, /*is_added=*/true) : Status::Ok();
+  return after ? IndexForOwner(change, pending_prefix, after->consumer, /*is_added=*/true) : Status::Ok();
 }
 
 // Reads some consumers at a time, because a cursor prevents breaks.
@@ -137,7 +138,7 @@ void VisitPendingCounts(storage::Transaction* transaction, std::string_view pend
 
 OwnedPending::OwnedPending(storage::Transaction* transaction, std::string_view pending_prefix,
                            std::string_view consumer)
-    : transaction_(*transaction) {
+    : transaction_(*transaction), consumer_(consumer) {
   const StoredOwners stored = ReadOwners(transaction, pending_prefix, consumer, 1);
   if (!stored.empty() && stored[0].first == consumer) {
     count_ = stored[0].second.count;

@@ -16,7 +16,7 @@ namespace orrery::types {
 /// Names the CountedIndex that has the IDs of the consumer's entries.
 std::string OwnedIdsPrefix(std::string_view pending_prefix, std::string_view consumer);
 
-[[nodiscard]] Status IndexPendingRow(const ElementChange& change);
+[[nodiscard]] Status IndexPendingRow(const ElementChange& change, std::string_view pending_prefix);
 
 /// See ConsumerGroup.
 void VisitPendingCounts(storage::Transaction* transaction, std::string_view pending_prefix,
@@ -25,8 +25,10 @@ void VisitPendingCounts(storage::Transaction* transaction, std::string_view pend
 /// The pending entries of one consumer. Valid until the command changes a pending entry.
 class OwnedPending {
  public:
+  /// The name of the consumer must outlive this object.
   OwnedPending(storage::Transaction* transaction, std::string_view pending_prefix, std::string_view consumer);
 
+  std::string_view consumer() const { return consumer_; }
   uint64_t count() const { return count_; }
   /// False if only a walk over the group's entries can find them.
   bool has_ids() const { return has_ids_; }
@@ -37,6 +39,7 @@ class OwnedPending {
   std::optional<StreamId> NextStoredFrom(StreamId from) const;
 
   storage::Transaction& transaction_;
+  const std::string_view consumer_;
   std::string ids_prefix_;  // empty if the consumer had no entry before this command
   bool has_ids_ = true;
   std::set<StreamId> gained_;  // in this command

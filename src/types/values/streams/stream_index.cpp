@@ -65,8 +65,7 @@ Status CountInRun(std::string_view key, StreamId id, const Cell& cell, bool is_a
   return Status::Ok();
 }
 
-Status IndexEntry(const storage::ObservedChange& change, OpenIndex* index) {
-  const std::string_view prefix = change.row_key.substr(0, change.row_key.size() - StreamId::kBytes);
+Status IndexEntry(const storage::ObservedChange& change, std::string_view prefix, OpenIndex* index) {
   for (const bool is_added : {false, true}) {
     for (const Cell& cell : (is_added ? change.after : change.before).cells) {
       if ((is_added ? change.before : change.after).Find(cell.id()) != nullptr) continue;
@@ -118,11 +117,12 @@ Status IndexStreamRow(const ElementChange& change) {
   const bool is_entry = IsPart(element, StreamPart::kEntry);
   if (!is_entry && !IsPart(element, StreamPart::kPending)) return Status::Ok();
   if (element.size() <= StreamId::kBytes) return Status::Corruption("stream row has no ID");
-  if (!is_entry) return IndexPendingRow(change);
+  const std::string_view prefix = row.row_key.substr(0, row.row_key.size() - StreamId::kBytes);
+  if (!is_entry) return IndexPendingRow(change, prefix);
   uint64_t& entries = change.summary->of(storage::RowTag::kStream).entries;
   entries = entries + (row.after.HasValue() ? 1 : 0) - (row.before.HasValue() ? 1 : 0);
   change.summary->stream_id_bound = std::max(change.summary->stream_id_bound, IdOfRow(row.row_key));
-  return IndexEntry(row, change.index);
+  return IndexEntry(row, prefix, change.index);
 }
 
 storage::Audience AudienceOfStreamRow(std::string_view element) {

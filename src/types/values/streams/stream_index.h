@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "orrery/storage/row_observer.h"
-#include "orrery/types/consumer_group.h"
+#include "orrery/types/group_cursor.h"
 #include "orrery/types/key_summary.h"
 #include "types/keys/type_table.h"
 
