@@ -363,30 +363,104 @@ TEST_F(StreamTypeTest, EachConsumerFindsItsEntriesAfterRandomChanges) {
   for (int round = 0; round < 200 && !HasFailure(); ++round) RunApart(change, change);
 }
 
-TEST_F(StreamTypeTest, EntriesThatVersion02OnlyCountedAreFoundByWalking) {
-  const std::string stream = storage::TagPrefix(0, "s", storage::RowTag::kStream);
-  const std::string prefix = GroupPrefix(stream, StreamPart::kPending, "g");
-  const auto deliver = [](uint64_t first_ms, uint64_t count, const std::string& consumer) {
+class PendingTypeTest : public StreamTypeTest {
+ protected:
+  static constexpr uint64_t kMany = 200;
+
+  static KeyCommand AddPending(uint64_t first_ms, uint64_t count, const std::string& consumer) {
     return [=](StreamKey& key) {
       for (uint64_t i = 0; i < count; ++i)
         ConsumerGroup(&key, "g").AddPending({{first_ms + i}, consumer, 0, 1});
     };
+  }
+  static KeyCommand RemoveConsumer(const std::string& consumer, uint64_t expected) {
+    return [=](StreamKey& key) { EXPECT_EQ(ConsumerGroup(&key, "g").RemoveConsumer(consumer), expected); };
+  }
+  static KeyCommand ExpectPending(const std::map<std::string, uint64_t>& counts) {
+    return [=](StreamKey& key) {
+      EXPECT_EQ(ConsumerGroup(&key, "g").PendingCounts(), counts);
+      ExpectOwnersAgreeWithWalk(key);
+    };
+  }
+};
+
+TEST_F(PendingTypeTest, OnlyTheOwnerOfAllEntriesRemovesThemAsARange) {
+  RunEverywhere(AddPending(1, kMany, "ann"));
+  RunEverywhere(AddPending(1000, kMany, "bob"));
+  const auto one_by_one = Run(a_, RemoveConsumer("ann", kMany));
+  ASSERT_TRUE(one_by_one->scopes.empty());
+  b_.Apply(*one_by_one);
+  Run(b_, ExpectPending({{"bob", kMany}}));
+  const auto as_range = Run(a_, RemoveConsumer("bob", kMany));
+  EXPECT_EQ(as_range->scopes.size(), 1U);
+  EXPECT_TRUE(as_range->changes.empty());
+  b_.Apply(*as_range);
+  Run(b_, ExpectPending({}));
+}
+
+TEST_F(PendingTypeTest, LaterCommandsOfATransactionSeeTheRemoval) {
+  RunEverywhere(Fill(1, 5));
+  RunEverywhere(AddPending(1, kMany, "ann"));
+  a_.set_unshelved_rows(storage::kUsualUnshelvedRows);  // so that the commands are not staged
+  const KeyCommand expect_result = [](StreamKey& key) {
+    EXPECT_EQ(key.Length(), 5U);
+    ExpectPending({{"bob", 2}})(key);
   };
+  const std::array<KeyCommand, 5> commands = {
+      [](StreamKey& key) { EXPECT_TRUE(ConsumerGroup(&key, "g").Acknowledge({kMany, 0})); },
+      AddPending(1000, 3, "ann"), RemoveConsumer("ann", kMany + 2), AddPending(7, 2, "bob"), expect_result};
+  b_.Apply(*a_.Run([&](storage::Transaction& transaction) {
+    for (const KeyCommand& command : commands) {
+      StreamKey key(&transaction, 0, "s");
+      command(key);
+      transaction.NextCommand();
+    }
+  }));
+  for (TestSlot* slot : {&a_, &b_}) Run(*slot, expect_result);
+}
+
+TEST_F(PendingTypeTest, RemovalKeepsAConcurrentDeliveryButNoClaim) {
+  RunEverywhere(AddPending(1, kMany, "ann"));
+  RunApart(RemoveConsumer("ann", kMany), [](StreamKey& key) {
+    AddPending(1000, 1, "bob")(key);
+    ConsumerGroup(&key, "g").UpdatePending({{5, 0}, "anna", 0, 2});
+  });
+  for (TestSlot* slot : {&a_, &b_}) Run(*slot, ExpectPending({{"bob", 1}}));
+}
+
+// A replica counts a short stream again, and reads the removed rows of a long one.
+TEST_F(PendingTypeTest, DestroyedGroupLeavesNothingInTheTotals) {
+  for (const uint64_t length : {5U, 500U}) {
+    RunEverywhere([&](StreamKey& key) { ConsumerGroup(&key, "g").Create({}), Fill(1, length)(key); });
+    RunEverywhere(AddPending(1, kMany, "ann"));
+    RunEverywhere([](StreamKey& key) { ConsumerGroup(&key, "g").Destroy(); });
+    Run(b_, [&](StreamKey& key) { EXPECT_EQ(key.Length(), length); });
+    EXPECT_EQ(b_.replica().row_count(), length + 1);
+    RunEverywhere([](StreamKey& key) { key.Remove(); });
+    EXPECT_EQ(b_.replica().digest(), 0U);
+    EXPECT_TRUE(b_.Dump(storage::Table::kIndex).empty());
+    RunEverywhere([](StreamKey& key) { key.Create(); });
+  }
+}
+
+TEST_F(PendingTypeTest, EntriesThatVersion02OnlyCountedAreFoundByWalking) {
+  const std::string stream = storage::TagPrefix(0, "s", storage::RowTag::kStream);
+  const std::string prefix = GroupPrefix(stream, StreamPart::kPending, "g");
   const auto expect_start_of_bob = [&](StreamId start) {
     Run(a_, [](StreamKey& key) { ExpectOwnersAgreeWithWalk(key); });
     a_.Run([&](storage::Transaction& transaction) {
       EXPECT_EQ(OwnedPending(&transaction, prefix, "bob").NextFrom({}), start);
     });
   };
-  Run(a_, deliver(100, 2, "bob"));
+  Run(a_, AddPending(100, 2, "bob"));
   a_.store().DeletePrefix(storage::Table::kIndex,
                           storage::WithSlot(a_.slot(), PartPrefix(stream, StreamPart::kOwnedIds)));
   a_.store().Put(storage::Table::kIndex, storage::WithSlot(a_.slot(), prefix + "bob"), "\x02");
-  Run(a_, deliver(1, 50, "ann"));
-  Run(a_, deliver(200, 1, "bob"));
+  Run(a_, AddPending(1, 50, "ann"));
+  Run(a_, AddPending(200, 1, "bob"));
   expect_start_of_bob({});
-  Run(a_, [](StreamKey& key) { EXPECT_EQ(ConsumerGroup(&key, "g").RemoveConsumer("bob"), 3U); });
-  Run(a_, deliver(300, 1, "bob"));
+  Run(a_, RemoveConsumer("bob", 3));
+  Run(a_, AddPending(300, 1, "bob"));
   expect_start_of_bob({300});
 }
 

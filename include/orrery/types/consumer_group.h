@@ -74,6 +74,8 @@ class ConsumerGroup {
 
  private:
   void ClearRows(const std::string& prefix);
+  bool RemovePendingRange(uint64_t rows_max);
+  void RemoveConsumersAndPending();
 
   StreamKey& stream_;
   storage::Transaction& transaction_;

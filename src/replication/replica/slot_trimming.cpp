@@ -51,10 +51,20 @@ bool SlotReplica::LeavesFewRows(const causality::ScopeRemoval& scope) const {
   constexpr uint64_t kRemovedPerRowLeft = 4, kRowsLeftMax = 16'384, kBytesLeftMax = 8 << 20;
   // A merge must be told of each row's old cells.
   if (watch_ != nullptr || !storage::SplitRowKey(scope.prefix)) return false;
-  const auto cursor = store_->Scan(storage::Table::kRows, storage::WithSlot(id_, ElementsAround(scope)),
-                                   storage::WithSlot(id_, scope.end));
-  storage::SkipRows(cursor.get(), std::min(scope.rows / kRemovedPerRowLeft, kRowsLeftMax), kBytesLeftMax);
-  return !cursor->Valid() && cursor->status().ok();
+  const std::string elements = storage::WithSlot(id_, ElementsAround(scope));
+  RowBudget budget{std::min(scope.rows / kRemovedPerRowLeft, kRowsLeftMax), kBytesLeftMax};
+  // An empty `end` is that of the elements.
+  const auto are_few = [&](std::string_view from, std::string_view end) {
+    const auto cursor = store_->Scan(storage::Table::kRows, elements, from);
+    for (; cursor->Valid() && (end.empty() || cursor->key() < end); cursor->Next()) {
+      if (budget.is_spent()) return false;
+      budget.Spend(cursor->value().size());
+    }
+    return cursor->status().ok();
+  };
+  return are_few(storage::WithSlot(id_, scope.end), {}) &&
+         (are_few(elements, storage::WithSlot(id_, scope.prefix)) ||
+          ORRERY_MUTATION("rows-before-a-range-counted-in-one-step"));
 }
 
 // REQUIRES: the scope covers everything that is stored.

@@ -26,17 +26,13 @@ Status RemoveRange(SlotId slot, const causality::ScopeRemoval& scope, RowStore* 
   return Status::Ok();
 }
 
-void SkipRows(Cursor* cursor, size_t rows, size_t bytes) {
-  for (size_t skipped_bytes = 0; rows > 0 && skipped_bytes < bytes && cursor->Valid(); --rows, cursor->Next())
-    skipped_bytes += cursor->value().size();
-}
-
 std::optional<causality::ScopeRemoval> FrontOfRange(SlotId slot, const causality::ScopeRemoval& scope,
                                                     const std::string& from, size_t rows, size_t bytes,
                                                     const RowStore& store) {
   const auto cursor =
       store.Scan(Table::kRows, WithSlot(slot, scope.prefix), WithSlot(slot, std::max(scope.prefix, from)));
-  SkipRows(cursor.get(), rows, bytes);
+  for (size_t passed_bytes = 0; rows > 0 && passed_bytes < bytes && cursor->Valid(); --rows, cursor->Next())
+    passed_bytes += cursor->value().size();
   if (!cursor->Valid()) return std::nullopt;
   causality::ScopeRemoval front = scope;
   front.end = cursor->key().substr(kSlotPrefixBytes);

@@ -127,15 +127,32 @@ TEST_F(BulkScenario, WaitingReaderGetsTheEntriesThatTheNextCommandRemoves) {
   Settle();
 }
 
+/// A stream of 601 entries. All but the last are pending for the consumer c.
+class PendingScenario : public BulkScenario {
+ protected:
+  PendingScenario() {
+    Await(Send(home(0), {"XGROUP", "CREATE", stream_, "g", "0", "MKSTREAM"}));
+    for (int i = 1; i <= 601; ++i) Await(Send(home(0), {"XADD", stream_, std::to_string(i), "f", "v"}));
+    Await(Send(home(0), {"XREADGROUP", "GROUP", "g", "c", "COUNT", "600", "STREAMS", stream_, ">"}));
+  }
+
+  const std::string stream_ = Key('v');
+};
+
 // Regression: a command took no breaks once it had scanned an index.
-TEST_F(BulkScenario, CommandOnManyPendingEntriesTakesBreaks) {
-  const std::string stream = Key('v');
-  Await(Send(home(0), {"XGROUP", "CREATE", stream, "g", "0", "MKSTREAM"}));
-  for (int i = 1; i <= 600; ++i) Await(Send(home(0), {"XADD", stream, std::to_string(i), "f", "v"}));
-  Await(Send(home(0), {"XREADGROUP", "GROUP", "g", "c", "STREAMS", stream, ">"}));
-  const Call* removal = Send(home(0), {"XGROUP", "DELCONSUMER", stream, "g", "c"});
+TEST_F(PendingScenario, CommandOnManyEntriesTakesBreaks) {
+  Await(Send(home(0), {"XREADGROUP", "GROUP", "g", "other", "STREAMS", stream_, ">"}));
+  const Call* removal = Send(home(0), {"XGROUP", "DELCONSUMER", stream_, "g", "c"});
   RunUntil([this] { return ShardOf(home(0)).context().IsPaused(slot()); });
   EXPECT_EQ(Await(removal), ":600\r\n");
+}
+
+// The rows that stay lie before the range, and are too many to count again.
+TEST_F(PendingScenario, RangeBesideManyEntriesIsRemovedInSlices) {
+  const uint64_t sliced = Times("trim applied in slices");
+  EXPECT_EQ(Await(Send(home(0), {"XGROUP", "DESTROY", stream_, "g"})), ":1\r\n");
+  Settle();
+  EXPECT_GT(Times("trim applied in slices"), sliced);
 }
 
 class RestScenario : public LongWorkScenario {

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "orrery/base/feature_level.h"
 #include "orrery/base/marks.h"
 #include "types/values/streams/pending_index.h"
 #include "types/values/streams/stream_rows.h"
@@ -50,16 +51,34 @@ void ConsumerGroup::ClearRows(const std::string& prefix) {
   for (const std::string& key : keys) transaction_.Clear(key);
 }
 
+// Removes the rows of all pending entries with one scope. Returns false, and does nothing, if there are more
+// than `rows_max`, or so few that the event should name them.
+bool ConsumerGroup::RemovePendingRange(uint64_t rows_max) {
+  const storage::Transaction::Context& context = transaction_.context();
+  if (rows_max < context.deep_trim_min || context.feature_level < kPendingRangeLevel) return false;
+  uint64_t rows = 0;
+  transaction_.ScanShown(pending_prefix_, {},
+                         [&](std::string_view, const auto&) { return ++rows <= rows_max; });
+  if (rows > rows_max && !ORRERY_MUTATION("consumers-take-the-entries-of-others-along")) return false;
+  if (rows < context.deep_trim_min) return false;
+  ORRERY_MARK("pending entries removed as a range");
+  transaction_.RemoveUpTo(pending_prefix_, WithId(pending_prefix_, StreamId::Max()) + '\0', rows);
+  return true;
+}
+
+void ConsumerGroup::RemoveConsumersAndPending() {
+  ClearRows(consumers_prefix_);
+  if (!RemovePendingRange(UINT64_MAX)) ClearRows(pending_prefix_);
+}
+
 void ConsumerGroup::Create(const GroupPosition& position) {
   // Writes that were concurrent with the end of an earlier group may have left rows.
-  ClearRows(consumers_prefix_);
-  ClearRows(pending_prefix_);
+  RemoveConsumersAndPending();
   cursor_.MoveTo(position);
 }
 
 void ConsumerGroup::Destroy() {
-  ClearRows(consumers_prefix_);
-  ClearRows(pending_prefix_);
+  RemoveConsumersAndPending();
   transaction_.Clear(GroupPrefix(stream_.prefix_, StreamPart::kGroup, name_));
 }
 
@@ -105,10 +124,13 @@ void ConsumerGroup::SetActivity(std::string_view consumer, const Activity& activ
 }
 
 uint64_t ConsumerGroup::RemoveConsumer(std::string_view consumer) {
-  const std::deque<PendingEntry> owned = PendingOf(consumer, {}, UINT64_MAX);
-  for (const PendingEntry& pending : owned) Acknowledge(pending.id);
   transaction_.Clear(consumers_prefix_ + std::string(consumer));
-  return owned.size();
+  const OwnedPending owned(&transaction_, pending_prefix_, consumer);
+  if (RemovePendingRange(owned.count())) return owned.count();
+  std::deque<StreamId> ids;
+  VisitOwned(*this, owned, {}, [&](const PendingEntry& pending) { return ids.push_back(pending.id), true; });
+  for (const StreamId id : ids) Acknowledge(id);
+  return ids.size();
 }
 
 // ---- pending entries ----

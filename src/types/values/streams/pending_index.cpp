@@ -68,6 +68,9 @@ using StoredOwners = std::vector<std::pair<std::string, Owner>>;
 StoredOwners ReadOwners(storage::Transaction* transaction, std::string_view pending_prefix,
                         std::string_view from, size_t count) {
   StoredOwners owners;
+  // A range of pending entries always has all of them.
+  const bool is_range_removed = transaction->RowsRemovedUnder(pending_prefix) > 0;
+  if (is_range_removed && !ORRERY_MUTATION("removed-range-stays-pending")) return owners;
   if (transaction->IsRemoved(pending_prefix)) return owners;
   const auto cursor = ScanIndexBytes(transaction, pending_prefix, std::string(pending_prefix).append(from));
   for (; cursor->Valid(); cursor->Next()) {

@@ -146,15 +146,15 @@ std::optional<uint64_t> RowsOfStreamPart(std::string_view part, std::string_view
 }
 
 uint64_t CountEntries(storage::Transaction* transaction, std::string_view stream) {
+  const std::string prefix = PartPrefix(stream, StreamPart::kEntry);
   uint64_t count = 0;
   if (!transaction->IsRemoved(stream)) {
     const KeySummary& summary = ReadSummary(transaction, stream.substr(0, stream.size() - 1));
-    count = summary.of(storage::RowTag::kStream).entries - transaction->RowsRemovedUnder(stream);
+    count = summary.of(storage::RowTag::kStream).entries - transaction->RowsRemovedUnder(prefix);
   }
-  transaction->VisitOwn(PartPrefix(stream, StreamPart::kEntry),
-                        [&](std::string_view, bool stood, const Row& now) {
-                          count = count + (now.HasValue() ? 1 : 0) - (stood ? 1 : 0);
-                        });
+  transaction->VisitOwn(prefix, [&](std::string_view, bool stood, const Row& now) {
+    count = count + (now.HasValue() ? 1 : 0) - (stood ? 1 : 0);
+  });
   return count;
 }
 
