@@ -22,9 +22,11 @@ std::string Bytes(const ScopeRemoval& scope) {
 bool Includes(const ScopeRemoval& larger, const ScopeRemoval& smaller) {
   const bool ends_later = larger.end.empty() || (!smaller.end.empty() && smaller.end < larger.end);
   const bool has_its_rows =
-      (larger.spared.empty() && ends_later) ||
-      (larger.spared == smaller.spared && larger.end == smaller.end && larger.rows == smaller.rows);
-  return has_its_rows && larger.covered.CoversEveryDotOf(smaller.covered);
+      (larger.spared.empty() && ends_later) || (larger.spared == smaller.spared && larger.end == smaller.end);
+  if (!has_its_rows || !larger.covered.CoversEveryDotOf(smaller.covered)) return false;
+  // Of two that remove the same cells, the order of arrival must not decide which one stays.
+  const bool is_same = larger.end == smaller.end && smaller.covered.CoversEveryDotOf(larger.covered);
+  return !is_same || larger.rows >= smaller.rows;
 }
 
 bool Voids(const ScopeRemoval& scope, std::string_view row_key, const Dot& dot) {

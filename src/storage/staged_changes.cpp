@@ -246,11 +246,12 @@ Status StagedChanges::RemoveUpToEnd(const causality::ScopeRemoval& scope,
     view_->ForgetPassed();
     return status;
   };
-  for (; scope.rows > 1; pause()) {
+  for (std::string done_to; scope.rows > 1; pause()) {
     const auto front =
-        FrontOfRange(slot_, scope, {}, std::min<size_t>(scope.rows, kRowsAtOnce), kBytesAtOnce, *view_);
+        FrontOfRange(slot_, scope, done_to, std::min<size_t>(scope.rows, kRowsAtOnce), kBytesAtOnce, *view_);
     if (!front) break;
     if (Status s = remove(*front); !s.ok()) return s;
+    done_to = front->end;
   }
   return remove(scope);
 }

@@ -18,11 +18,11 @@ bool Transaction::IsBreakDueInWalk() const {
   return IsBreakDue() && open_cursors_ <= 1;
 }
 
-// A deleted row takes about half as long as another one. REQUIRES: the walk counts as open.
+// REQUIRES: the walk counts as open.
 size_t Transaction::SkipsUntilBreak() const {
   const bool can_pause = context_.breaks != nullptr && context_.breaks->can_pause() && open_cursors_ <= 1;
   return can_pause && !ORRERY_MUTATION("deleted-rows-walked-in-one-step")
-             ? 2 * context_.breaks->rows_left() + 1
+             ? SkipsLike(context_.breaks->rows_left())
              : kAllSkips;
 }
 
@@ -30,7 +30,7 @@ void Transaction::MayTakeBreakInWalk(std::string_view prefix, CheckedCursor* cur
   if ((!IsBreakDueInWalk() && !cursor->stop()) || !cursor->status().ok()) return;
   const std::string stored_prefix = WithSlot(context_.slot, prefix);
   do {
-    const std::optional<std::string> next = cursor->Valid() ? std::string(cursor->key()) : cursor->stop();
+    const std::optional<std::string> next(cursor->next_key());
     cursor->Close();
     Pause();
     if (next) cursor->GoOnWith(store_->ScanPart(Table::kRows, stored_prefix, *next, SkipsUntilBreak()));

@@ -59,8 +59,9 @@ TEST(VoidedSetTest, RepeatedRemovalsOfOneKeyTakeOneEntry) {
   for (uint64_t i = 1; i <= 9; ++i) {
     voided.Add(ScopeRemoval{"deleted/", Clock({D(1, 5), D(2, i)})});
     voided.Add(ScopeRemoval{"trimmed/", Clock({D(1, 5), D(2, i)}), "trimmed/" + std::to_string(i)});
+    voided.Add(ScopeRemoval{"emptied/", Clock({D(1, 5), D(2, i)}), "emptied/z", /*rows=*/i % 4});
   }
-  EXPECT_EQ(voided.size(), 2U);
+  EXPECT_EQ(voided.size(), 3U);
 }
 
 class RandomScopes {
@@ -74,7 +75,7 @@ class RandomScopes {
   ScopeRemoval Scope() {
     ScopeRemoval scope{Word(3), Clock({AnyDot(), AnyDot()})};
     const uint64_t kind = random_() % 3;
-    if (kind == 1) scope.end = scope.prefix + "a" + Word(1);
+    if (kind == 1) scope.end = scope.prefix + "a" + Word(1), scope.rows = random_() % 3;
     if (kind == 2) scope.spared = {Word(1)};
     return scope;
   }

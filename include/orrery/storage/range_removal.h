@@ -20,8 +20,9 @@ using OnRowRemoval = std::function<Status(std::string_view row_key, const Stored
 [[nodiscard]] Status RemoveRange(SlotId slot, const causality::ScopeRemoval& scope, RowStore* store,
                                  const OnRowRemoval& on_removal);
 
-/// The part of such a scope that ends this many rows after `from`, or sooner once they have this many bytes.
-/// Nothing if no more rows are left. An empty `from` is the start of the scope.
+/// The part of such a scope that ends this many rows after `from`. It ends sooner once they have this many
+/// bytes, or after many deleted rows. Nothing if no more rows are left. An empty `from` is the start of the
+/// scope.
 std::optional<causality::ScopeRemoval> FrontOfRange(SlotId slot, const causality::ScopeRemoval& scope,
                                                     const std::string& from, size_t rows, size_t bytes,
                                                     const RowStore& store);

@@ -38,6 +38,10 @@ using RowHints = std::array<uint64_t, 4>;
 
 /// For RowStore::ScanPart: the cursor never stops early.
 inline constexpr size_t kAllSkips = SIZE_MAX;
+/// The skips that take as long as reading this many rows, and at least one.
+inline size_t SkipsLike(size_t rows) {
+  return rows < kAllSkips / 2 ? 2 * rows + 1 : kAllSkips;
+}
 
 /// Iterates over a table in key order. It must not outlive the store or snapshot that has made it, and is
 /// used on the same thread. key() and value() are valid until the cursor moves.
@@ -68,6 +72,10 @@ class Cursor {
   /// Only for RowStore::ScanPart. If the cursor has become invalid early, this is the key at which a new one
   /// must begin. It is greater than the key at which this one has begun.
   virtual const std::optional<std::string>& stop() const { return stop_; }
+  /// The key at which a new cursor would go on. Nothing at the end, or after an error.
+  std::optional<std::string_view> next_key() const {
+    return Valid() ? std::optional(key()) : std::optional<std::string_view>(stop());
+  }
 
  protected:
   std::optional<std::string> stop_;

@@ -315,7 +315,7 @@ class Transaction {
   /// has added there.
   void RemoveScope(std::string_view prefix);
   /// The same for the rows before `end`, which begins with prefix. `shown`: how many of them ScanShown finds.
-  /// REQUIRES: the rows are elements of one key, and are in no CountedIndex.
+  /// REQUIRES: the rows are elements of one key, and readers of the derived tables use RowsRemovedUnder.
   void RemoveUpTo(std::string_view prefix, std::string end, uint64_t shown);
   /// The same for all rows but these, whose keys are given without the prefix. References to rows become
   /// invalid. REQUIRES: the prefix is that of all elements of one key. There is an observer, and no attached

@@ -74,8 +74,9 @@ class ConsumerGroup {
 
  private:
   void ClearRows(const std::string& prefix);
-  bool RemovePendingRange(uint64_t rows_max);
-  void RemoveConsumersAndPending();
+  uint64_t CountPendingRows(uint64_t limit) const;
+  bool IsWorthARange(uint64_t rows) const;
+  void RemoveAllPending(uint64_t rows);
 
   StreamKey& stream_;
   storage::Transaction& transaction_;

@@ -11,8 +11,10 @@ namespace {
 
 using storage::WithSlot;
 
+// Also true for a cursor that has stopped there.
 bool IsBeforeEndOf(const causality::ScopeRemoval& scope, const storage::Cursor& cursor) {
-  return cursor.Valid() && (scope.end.empty() || cursor.key().substr(storage::kSlotPrefixBytes) < scope.end);
+  const std::optional<std::string_view> key = cursor.next_key();
+  return key && (scope.end.empty() || key->substr(storage::kSlotPrefixBytes) < scope.end);
 }
 
 }  // namespace
@@ -31,10 +33,13 @@ bool ScopeWalk::Exceeds(RowBudget* budget, SlotId slot, const causality::ScopeRe
                         const Survivors& known, const storage::RowStore& store) {
   known.SpendOnDoubtful(scope, budget);
   if (!known.unknown_from()) return budget->is_spent();
-  const auto cursor = store.Scan(storage::Table::kRows, WithSlot(slot, known.prefix()),
-                                 WithSlot(slot, *known.unknown_from()));
-  for (; IsBeforeEndOf(scope, *cursor) && !budget->is_spent(); cursor->Next())
+  const auto cursor =
+      store.ScanPart(storage::Table::kRows, WithSlot(slot, known.prefix()),
+                     WithSlot(slot, *known.unknown_from()), storage::SkipsLike(budget->steps));
+  for (; IsBeforeEndOf(scope, *cursor) && !budget->is_spent(); cursor->Next()) {
+    if (!cursor->Valid()) return !ORRERY_MUTATION("deleted-rows-need-no-slices");
     budget->Spend(cursor->value().size());
+  }
   return budget->is_spent();
 }
 
@@ -67,28 +72,29 @@ Status ScopeWalk::ReadDoubtfulRows(RowBudget* budget) {
 }
 
 Status ScopeWalk::ReadUnknownRows(RowBudget* budget) {
-  OpenCursor();
-  for (; IsBeforeEndOf(scope_, *cursor_) && !budget->is_spent(); cursor_->Next()) {
+  OpenCursor(storage::SkipsLike(budget->steps));
+  for (; cursor_->Valid() && IsBeforeEndOf(scope_, *cursor_) && !budget->is_spent(); cursor_->Next()) {
     if (Status s = Visit(cursor_->key().substr(storage::kSlotPrefixBytes), cursor_->value(), budget); !s.ok())
       return s;
   }
   if (Status s = cursor_->status(); !s.ok()) return s;
-  done_ = !IsBeforeEndOf(scope_, *cursor_);
-  if (!done_) closed_at_ = cursor_->key();
+  done_ = !IsBeforeEndOf(scope_, *cursor_) ||
+          (cursor_->stop() && ORRERY_MUTATION("removal-ends-at-deleted-rows"));
+  if (!done_) closed_at_ = *cursor_->next_key();
   cursor_->Close();
   return Status::Ok();
 }
 
-void ScopeWalk::OpenCursor() {
+void ScopeWalk::OpenCursor(size_t skips_max) {
   const std::string prefix = WithSlot(slot_, survivors_.prefix());
   if (cursor_ != nullptr) {
-    cursor_->GoOnWith(store_.Scan(storage::Table::kRows, prefix, closed_at_));
+    cursor_->GoOnWith(store_.ScanPart(storage::Table::kRows, prefix, closed_at_, skips_max));
   } else if (survivors_.prefix().empty()) {
-    cursor_ =
-        std::make_unique<storage::CheckedCursor>(store_.Scan(storage::Table::kRows, prefix), slot_rows_);
+    cursor_ = std::make_unique<storage::CheckedCursor>(
+        store_.ScanPart(storage::Table::kRows, prefix, {}, skips_max), slot_rows_);
   } else {
-    cursor_ =
-        storage::ScanRows(store_, &observer_, slot_, prefix, WithSlot(slot_, *survivors_.unknown_from()));
+    cursor_ = storage::ScanRows(store_, &observer_, slot_, prefix,
+                                WithSlot(slot_, *survivors_.unknown_from()), skips_max);
   }
 }
 

@@ -38,7 +38,7 @@ class ScopeWalk {
  private:
   Status ReadDoubtfulRows(RowBudget* budget);
   Status ReadUnknownRows(RowBudget* budget);
-  void OpenCursor();
+  void OpenCursor(size_t skips_max);
   Status Visit(std::string_view row_key, std::string_view bytes, RowBudget* budget);
 
   const SlotId slot_;

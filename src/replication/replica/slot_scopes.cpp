@@ -53,9 +53,10 @@ bool SlotReplica::RemovesManyRows(const causality::Event& event, const SliceSize
   };
   return std::ranges::any_of(event.scopes, [&](const ScopeRemoval& scope) {
     if (!TakesAll(scope)) return walk_exceeds(scope, /*may_skip_survivors=*/true);
-    const bool is_trim = !scope.end.empty();  // it says itself how many rows it has
+    // A trim says how many rows it has, but not their size, nor how many deleted ones lie between them.
+    const bool is_trim = !scope.end.empty();
     if (is_trim || row_count_ <= sizes.unsliced_max) {
-      const bool may_read_much = is_trim ? has_large_values() && scope.rows > 1 : GoesKeyByKey(scope.prefix);
+      const bool may_read_much = is_trim || GoesKeyByKey(scope.prefix);
       return may_read_much && walk_exceeds(scope, /*may_skip_survivors=*/false) &&
              !ORRERY_MUTATION("large-rows-erased-in-one-step");
     }

@@ -55,9 +55,10 @@ bool SlotReplica::LeavesFewRows(const causality::ScopeRemoval& scope) const {
   RowBudget budget{std::min(scope.rows / kRemovedPerRowLeft, kRowsLeftMax), kBytesLeftMax};
   // An empty `end` is that of the elements.
   const auto are_few = [&](std::string_view from, std::string_view end) {
-    const auto cursor = store_->Scan(storage::Table::kRows, elements, from);
-    for (; cursor->Valid() && (end.empty() || cursor->key() < end); cursor->Next()) {
-      if (budget.is_spent()) return false;
+    const auto cursor =
+        store_->ScanPart(storage::Table::kRows, elements, from, storage::SkipsLike(kRowsLeftMax));
+    for (; cursor->next_key() && (end.empty() || *cursor->next_key() < end); cursor->Next()) {
+      if (!cursor->Valid() || budget.is_spent()) return false;
       budget.Spend(cursor->value().size());
     }
     return cursor->status().ok();

@@ -29,13 +29,15 @@ Status RemoveRange(SlotId slot, const causality::ScopeRemoval& scope, RowStore* 
 std::optional<causality::ScopeRemoval> FrontOfRange(SlotId slot, const causality::ScopeRemoval& scope,
                                                     const std::string& from, size_t rows, size_t bytes,
                                                     const RowStore& store) {
-  const auto cursor =
-      store.Scan(Table::kRows, WithSlot(slot, scope.prefix), WithSlot(slot, std::max(scope.prefix, from)));
+  const size_t skips = ORRERY_MUTATION("trims-pass-deleted-rows-at-once") ? kAllSkips : SkipsLike(rows);
+  const auto cursor = store.ScanPart(Table::kRows, WithSlot(slot, scope.prefix),
+                                     WithSlot(slot, std::max(scope.prefix, from)), skips);
   for (size_t passed_bytes = 0; rows > 0 && passed_bytes < bytes && cursor->Valid(); --rows, cursor->Next())
     passed_bytes += cursor->value().size();
-  if (!cursor->Valid()) return std::nullopt;
+  const std::optional<std::string_view> next = cursor->next_key();
+  if (!next) return std::nullopt;
   causality::ScopeRemoval front = scope;
-  front.end = cursor->key().substr(kSlotPrefixBytes);
+  front.end = next->substr(kSlotPrefixBytes);
   return front.end < scope.end ? std::optional(std::move(front)) : std::nullopt;
 }
 

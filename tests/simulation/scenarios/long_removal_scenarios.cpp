@@ -151,5 +151,38 @@ TEST_F(UnseenRowsScenario, ADelThatHasSeenThemRemovesThem) {
   EXPECT_EQ(Do(adder_, 'm', "SCARD"), ":0\r\n");
 }
 
+/// A stream that has lost all but the first and the last 10 of 220 entries.
+class DeletedRowsScenario : public UnseenRowsScenario {
+ protected:
+  DeletedRowsScenario() {
+    Heal();
+    Command deletion = {"XDEL", Key('x')};
+    for (int ms = 1; ms <= 220; ++ms) {
+      Do(home(0), 'x', "XADD", {std::to_string(ms), "f", "v"});
+      if (ms > 10 && ms <= 210) deletion.push_back(std::to_string(ms));
+    }
+    Settle();
+    cluster().node(adder_).StoreOf(slot()).ForgetCachedRows();
+    EXPECT_EQ(Await(Send(home(0), deletion)), ":200\r\n");
+    RunUntil([this] { return ReplicaOf(adder_).row_count() == 21; });
+    Mark::ResetAll();
+  }
+};
+
+TEST_F(DeletedRowsScenario, TrimPassesThemInSlices) {
+  EXPECT_EQ(Do(home(0), 'x', "XTRIM", {"MAXLEN", "9"}), ":11\r\n");
+  Settle();
+  EXPECT_GT(Times("trim applied in slices"), 3U);
+}
+
+TEST_F(DeletedRowsScenario, RemovalThatHasNotSeenAllPassesThemInSlices) {
+  Part();
+  Do(adder_, 'm', "SADD", {"unseen"});
+  EXPECT_EQ(Do(home(0), 'x', "DEL"), ":1\r\n");
+  Heal();
+  EXPECT_GT(Times("removal applied in slices"), 3U);
+  EXPECT_EQ(ReplicaOf(adder_).row_count(), 1U);
+}
+
 }  // namespace
 }  // namespace orrery::simulation

@@ -51,34 +51,36 @@ void ConsumerGroup::ClearRows(const std::string& prefix) {
   for (const std::string& key : keys) transaction_.Clear(key);
 }
 
-// Removes the rows of all pending entries with one scope. Returns false, and does nothing, if there are more
-// than `rows_max`, or so few that the event should name them.
-bool ConsumerGroup::RemovePendingRange(uint64_t rows_max) {
-  const storage::Transaction::Context& context = transaction_.context();
-  if (rows_max < context.deep_trim_min || context.feature_level < kPendingRangeLevel) return false;
+// The rows of the pending entries, but at most `limit`.
+uint64_t ConsumerGroup::CountPendingRows(uint64_t limit) const {
   uint64_t rows = 0;
-  transaction_.ScanShown(pending_prefix_, {},
-                         [&](std::string_view, const auto&) { return ++rows <= rows_max; });
-  if (rows > rows_max && !ORRERY_MUTATION("consumers-take-the-entries-of-others-along")) return false;
-  if (rows < context.deep_trim_min) return false;
-  ORRERY_MARK("pending entries removed as a range");
-  transaction_.RemoveUpTo(pending_prefix_, WithId(pending_prefix_, StreamId::Max()) + '\0', rows);
-  return true;
+  transaction_.ScanShown(pending_prefix_, {}, [&](std::string_view, const auto&) { return ++rows < limit; });
+  return rows;
 }
 
-void ConsumerGroup::RemoveConsumersAndPending() {
-  ClearRows(consumers_prefix_);
-  if (!RemovePendingRange(UINT64_MAX)) ClearRows(pending_prefix_);
+bool ConsumerGroup::IsWorthARange(uint64_t rows) const {
+  const storage::Transaction::Context& context = transaction_.context();
+  return rows >= context.deep_trim_min && context.feature_level >= kPendingRangeLevel;
+}
+
+// rows: the number of all rows of pending entries.
+void ConsumerGroup::RemoveAllPending(uint64_t rows) {
+  if (rows == 0) return;
+  if (!IsWorthARange(rows)) return ClearRows(pending_prefix_);
+  ORRERY_MARK("pending entries removed as a range");
+  transaction_.RemoveUpTo(pending_prefix_, WithId(pending_prefix_, StreamId::Max()) + '\0', rows);
 }
 
 void ConsumerGroup::Create(const GroupPosition& position) {
   // Writes that were concurrent with the end of an earlier group may have left rows.
-  RemoveConsumersAndPending();
+  ClearRows(consumers_prefix_);
+  RemoveAllPending(CountPendingRows(UINT64_MAX));
   cursor_.MoveTo(position);
 }
 
 void ConsumerGroup::Destroy() {
-  RemoveConsumersAndPending();
+  ClearRows(consumers_prefix_);
+  RemoveAllPending(CountPendingRows(UINT64_MAX));
   transaction_.Clear(GroupPrefix(stream_.prefix_, StreamPart::kGroup, name_));
 }
 
@@ -126,7 +128,11 @@ void ConsumerGroup::SetActivity(std::string_view consumer, const Activity& activ
 uint64_t ConsumerGroup::RemoveConsumer(std::string_view consumer) {
   transaction_.Clear(consumers_prefix_ + std::string(consumer));
   const OwnedPending owned(&transaction_, pending_prefix_, consumer);
-  if (RemovePendingRange(owned.count())) return owned.count();
+  // The walk is bounded, but may skip rows. The index is then quick to confirm that there is one owner.
+  const uint64_t count = owned.count();
+  if (IsWorthARange(count) && ((CountPendingRows(count + 1) == count && PendingCount() == count) ||
+                               ORRERY_MUTATION("consumers-take-the-entries-of-others-along")))
+    return RemoveAllPending(count), count;
   std::deque<StreamId> ids;
   VisitOwned(*this, owned, {}, [&](const PendingEntry& pending) { return ids.push_back(pending.id), true; });
   for (const StreamId id : ids) Acknowledge(id);

@@ -68,7 +68,7 @@ using StoredOwners = std::vector<std::pair<std::string, Owner>>;
 StoredOwners ReadOwners(storage::Transaction* transaction, std::string_view pending_prefix,
                         std::string_view from, size_t count) {
   StoredOwners owners;
-  // A range of pending entries always has all of them.
+  // A scope with an end removes all of the group's pending entries.
   const bool is_range_removed = transaction->RowsRemovedUnder(pending_prefix) > 0;
   if (is_range_removed && !ORRERY_MUTATION("removed-range-stays-pending")) return owners;
   if (transaction->IsRemoved(pending_prefix)) return owners;
