@@ -150,6 +150,7 @@ void FakeCluster::CallBlocked(SlotId slot) {
       Answer(blocked_.Wake(slot, place, now_ms_ * 1000), std::move(response));
     }
   }
+  if (!called.empty()) CallBlocked(slot);
 }
 
 void FakeCluster::SendBlockedAway(SlotId slot) {

@@ -32,6 +32,7 @@ orrery_test(simulation_scenarios_test
   SOURCES scenarios/incarnation_scenarios.cpp scenarios/crash_scenarios.cpp scenarios/damage_scenarios.cpp scenarios/found_scenarios.cpp scenarios/leaving_scenarios.cpp scenarios/membership_scenarios.cpp scenarios/merge_scenarios.cpp
           scenarios/lone_home_scenarios.cpp scenarios/partition_scenarios.cpp scenarios/scenario.cpp scenarios/stream_scenarios.cpp scenarios/transaction_scenarios.cpp scenarios/transfer_scenarios.cpp
           scenarios/trim_scenarios.cpp scenarios/crowded_slot_scenarios.cpp scenarios/large_transaction_scenarios.cpp
+          scenarios/worker_scenarios.cpp
           scenarios/eviction_scenarios.cpp scenarios/transaction_group_scenarios.cpp
           scenarios/contention_scenarios.cpp scenarios/script_scenarios.cpp
           scenarios/node_scenarios.cpp scenarios/time_scenarios.cpp scenarios/in_place_scenarios.cpp

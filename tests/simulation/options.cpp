@@ -168,6 +168,7 @@ Options DrawOptions(uint64_t seed) {
   if (random.Below(4) == 0) shard.hint_bytes_max = 100 + random.Below(1'000);
   if (random.Below(4) == 0) shard.max_clock_ahead_ms = 3'000;
   shard.deep_trim_min = options.seed % 4 == 0 ? storage::kUsualDeepTrimMin : 1;
+  if (seed % 3 != 0) shard.spare_elements = 0;
   if (seed % 11 < 4) shard.read_share_rows = 4 * (seed % 11);
   if (seed % 23 < 7) shard.home_read_rows_max = 3 * (seed % 23 / 2);
   if (seed % 7 < 5) shard.unshelved_rows = static_cast<uint16_t>(seed % 7);

@@ -44,7 +44,8 @@ struct Step;
 class KeyReservations {
  public:
   virtual ~KeyReservations() = default;
-  virtual bool IsReserved(const Request& request, std::string_view key) const = 0;
+  /// elements: the size of the key.
+  virtual bool IsReserved(const Request& request, std::string_view key, uint64_t elements) const = 0;
 };
 
 /// The one time at which all requests of a transaction or of a command over several slots run
@@ -99,7 +100,7 @@ struct Request : SessionOptions {
   /// that. Not encoded.
   size_t implied_bytes = 0;
   Arguments args;
-  /// For a blocking command: the client's place in the queue. Places are compared as bytes, and the lowest is
+  /// For a blocking command: the client's QueuePlace. Places are compared as bytes, and the lowest is
   /// served first. A place stays valid when another node becomes the coordinator. A request with a place
   /// first removes any request that is blocked in its slot under the same place. Empty: no place.
   std::string place;
@@ -116,8 +117,8 @@ struct Request : SessionOptions {
   std::shared_ptr<const Step> step;
 
   /// Whether the command may take elements from the key, or must leave them to clients that came earlier.
-  bool MayTake(std::string_view key) const {
-    return place.empty() || reservations == nullptr || !reservations->IsReserved(*this, key);
+  bool MayTake(std::string_view key, uint64_t elements) const {
+    return place.empty() || reservations == nullptr || !reservations->IsReserved(*this, key, elements);
   }
 };
 

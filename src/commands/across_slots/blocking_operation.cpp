@@ -26,12 +26,20 @@ void BlockingOperation::Start(const CommandSpec& spec, Args args, std::shared_pt
     if (keys.empty()) slots.push_back(slot);
     keys.push_back(key);
   }
-  Enqueue(std::move(slots), timeout.ms, blocked);
+  Enqueue(std::move(slots), timeout.ms, blocked, Demand());
   if (is_abandoned()) return Conclude(NullReply());
   if (keys_.size() == 1) return Take(keys_.begin()->first, call_->keys());
   const auto on_tried = [this, alive = shared_from_this()](std::string reply) { OnTried(std::move(reply)); };
   std::make_shared<FirstOfOperation>(&environment(), session(), on_tried)
       ->Start(call_, place(), std::move(blocked));
+}
+
+// Without a transaction, two moves between slots could get the same element.
+uint64_t BlockingOperation::Demand() {
+  const bool is_alone = call_->moves_across_slots() &&
+                        !ORRERY_MUTATION("moves-without-transactions-share-a-key") &&
+                        !RunsAsTransaction(environment(), call_->spec(), call_->args());
+  return is_alone ? replication::QueuePlace::kWholeKey : call_->count();
 }
 
 void BlockingOperation::OnReady(SlotId slot, const std::string& key) {

@@ -23,6 +23,7 @@ class BlockingOperation final : public WaitingOperation {
   void Start(const CommandSpec& spec, Args args, std::shared_ptr<BlockedCall> blocked);
 
  private:
+  uint64_t Demand();
   void Take(SlotId slot, Args keys);
   void Move();
   void OnTried(std::string reply);

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "commands/across_slots/request_builder.h"
+#include "orrery/base/numbers.h"
 #include "orrery/commands/command_keys.h"
 
 namespace orrery::commands {
@@ -24,6 +25,11 @@ class PopCall {
   const CommandSpec& spec() const { return spec_; }
   Args args() const { return args_; }
   Args keys() const { return args().subspan(first_key_, end_key_ - first_key_); }
+  /// The most elements that it takes. The handler refuses an invalid COUNT.
+  uint64_t count() const {
+    const bool has_count = spec_.key_count_arg != 0 && args_.size() == end_key_ + 3;  // end, COUNT, number
+    return has_count ? static_cast<uint64_t>(ParseInteger(args_.back()).value_or(1)) : 1;
+  }
   bool is_move() const { return spec_.moves != MoveKind::kNone; }
   bool moves_across_slots() const {
     return is_move() && SlotOf(args_[first_key_]) != SlotOf(args_[end_key_]);

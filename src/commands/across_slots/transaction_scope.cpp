@@ -140,6 +140,10 @@ bool IsAtomicAcrossSlots(const CommandSpec& spec, Args args, AtomicCommands sett
   return Writes(spec, args) && spec.routing != RoutingPolicy::kSum;
 }
 
+bool RunsAsTransaction(const DispatchEnvironment& environment, const CommandSpec& spec, Args args) {
+  return environment.HasTransactions() && IsAtomicAcrossSlots(spec, args, environment.atomic_commands);
+}
+
 SessionOptions AtOneInstant(SessionOptions session, ClusterAccess& cluster) {
   session.instant = {cluster.WallMs()};
   return session;
@@ -148,8 +152,7 @@ SessionOptions AtOneInstant(SessionOptions session, ClusterAccess& cluster) {
 void RunAcrossSlots(DispatchEnvironment* environment, const CommandCall& call, const SessionOptions& session,
                     const StartOperation& start, Dispatcher::Done done) {
   const CommandSpec& spec = *call.spec;
-  const bool is_atomic =
-      environment->HasTransactions() && IsAtomicAcrossSlots(spec, call.args, environment->atomic_commands);
+  const bool is_atomic = RunsAsTransaction(*environment, spec, call.args);
   // Inside a transaction, the attempt chooses the instant and starts again.
   const bool may_repeat =
       !Writes(spec, call.args) && !session.is_pipelined && environment->transactions != nullptr;

@@ -68,7 +68,9 @@ void RunAcrossSlots(DispatchEnvironment* environment, const CommandCall& call, c
 /// The session's options for requests that run at the present instant, and never a second time.
 SessionOptions AtOneInstant(SessionOptions session, ClusterAccess& cluster);
 
-/// Whether RunAcrossSlots makes this command a transaction.
+/// Whether the setting asks for a transaction for this command.
 bool IsAtomicAcrossSlots(const CommandSpec& spec, Args args, AtomicCommands setting);
+/// Whether RunAcrossSlots makes it one.
+bool RunsAsTransaction(const DispatchEnvironment& environment, const CommandSpec& spec, Args args);
 
 }  // namespace orrery::commands

@@ -17,20 +17,15 @@ constexpr size_t kSlotsAtOnce = 32;
 /// The delay after a transient error.
 constexpr uint64_t kRetryMs = 250;
 
-void AppendBigEndian(uint64_t value, std::string* out) {
-  for (int shift = 56; shift >= 0; shift -= 8) out->push_back(static_cast<char>(value >> shift));
-}
-
 }  // namespace
 
 void WaitingOperation::Enqueue(std::vector<SlotId> slots, uint64_t timeout_ms,
-                               std::shared_ptr<BlockedCall> blocked) {
+                               std::shared_ptr<BlockedCall> blocked, uint64_t demand) {
   slots_ = std::move(slots);
   blocked_ = std::move(blocked);
-  // Places sort by wall clock, which nodes can compare, then by arrival on this loop, then randomly.
-  AppendBigEndian(environment().cluster.WallMs(), &place_);
-  AppendBigEndian(environment().blocking_calls++, &place_);
-  AppendBigEndian(environment().NextRandom(), &place_);
+  DispatchEnvironment& here = environment();
+  place_ = replication::QueuePlace{here.cluster.WallMs(), here.blocking_calls++, here.NextRandom(), demand}
+               .ToBytes();
   if (timeout_ms == 0) return;
   timeout_timer_ = environment().cluster.StartTimer(timeout_ms, [weak = std::weak_ptr(self())] {
     if (const auto operation = weak.lock()) operation->End(BlockedCall::End::kTimeout);

@@ -8,6 +8,7 @@
 
 #include "commands/across_slots/operation.h"
 #include "orrery/commands/blocked_call.h"
+#include "orrery/replication/queue_place.h"
 
 namespace orrery::commands {
 
@@ -24,7 +25,8 @@ class WaitingOperation : public Operation {
  protected:
   /// Call this first. The connection uses `blocked` to interrupt the wait; it may be null. A timeout of 0
   /// means forever.
-  void Enqueue(std::vector<SlotId> slots, uint64_t timeout_ms, std::shared_ptr<BlockedCall> blocked);
+  void Enqueue(std::vector<SlotId> slots, uint64_t timeout_ms, std::shared_ptr<BlockedCall> blocked,
+               uint64_t demand = replication::QueuePlace::kWholeKey);
   /// Fills in the blocked request for its slot.
   virtual void BuildBlocked(replication::Request* request) const = 0;
   /// The subclass must send a request with place() to the slot, which ends the client's reservation there.

@@ -53,7 +53,7 @@ void PickRows(CommandContext& context) {
 
 void FetchListEnd(CommandContext& context) {
   const ListKey list(&context.transaction, context.db(), context.arg(2));
-  if (!list.exists() || !context.request.MayTake(context.arg(2))) return context.reply.Array(0);
+  if (!list.exists() || !context.request.MayTake(context.arg(2), list.Count())) return context.reply.Array(0);
   RowsReply rows(context);
   const std::string prefix = storage::TagPrefix(context.db(), context.arg(2), types::TagOfType(list.type()));
   const auto end = list.Outermost(Is(context.arg(1), "left") ? ListKey::End::kHead : ListKey::End::kTail);

@@ -186,8 +186,9 @@ void PurgeSlot(CommandContext& context) {
 void FindReadyKey(CommandContext& context) {
   for (size_t i = replication::Request::kBlockedKeys; i < context.argc(); ++i) {
     const std::string_view key = context.arg(i);
-    const types::KeyType type = types::KeyView(&context.transaction, context.db(), key).type();
-    if (types::TypeName(type) != context.arg(1) || !context.request.MayTake(key)) continue;
+    const types::KeyView view(&context.transaction, context.db(), key);
+    if (types::TypeName(view.type()) != context.arg(1) || !context.request.MayTake(key, view.Elements()))
+      continue;
     return context.reply.BulkString(key);
   }
 }

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "orrery/replication/eviction_settings.h"
+#include "orrery/replication/queue_place.h"
 #include "orrery/replication/request.h"
 #include "orrery/storage/chunk_sizes.h"
 #include "orrery/storage/key_event.h"
@@ -63,9 +64,10 @@ struct ShardOptions {
   storage::ChunkSizes chunks;
   uint16_t deep_trim_min = storage::kUsualDeepTrimMin;
   uint16_t unshelved_rows = storage::kUsualUnshelvedRows;
-  size_t rows_between_breaks = 2048;    ///< of a long command
-  size_t read_share_rows = 8192;        ///< see HeavyReads
-  size_t paused_bytes_max = 256 << 20;  ///< for all paused commands but the largest
+  uint64_t spare_elements = kUsualSpareElements;  ///< see BlockedRequests
+  size_t rows_between_breaks = 2048;              ///< of a long command
+  size_t read_share_rows = 8192;                  ///< see HeavyReads
+  size_t paused_bytes_max = 256 << 20;            ///< for all paused commands but the largest
   uint64_t rest_us_min = 0;  ///< after a step of long work; for simulations, whose steps take no time
   size_t merge_part_bytes = 256 << 10;
   size_t merge_whole_bytes = 8 << 10;  ///< an image up to this size is sent whole, without comparing

@@ -1,6 +1,7 @@
 #include "replication/coordinator/blocked_requests.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "orrery/base/check.h"
 #include "orrery/base/marks.h"
@@ -17,14 +18,29 @@ void BlockedRequests::Block(PendingPtr pending, uint64_t until_us, const Command
   blocked.pending = std::move(pending);
   blocked.deadline = deadlines_.emplace(until_us, &blocked);
   const Request& request = blocked.request;
+  blocked.demand = QueuePlace::DemandIn(request.place);
   for (size_t i = Request::kBlockedKeys; i < request.args.size(); ++i) {
     const auto [key, part] = executor.AwaitedBy(request, i);
     QueueName name{storage::KeyOrder(key), std::string(part), request.db, std::string(request.args[i])};
     const auto queue = slot.queues.try_emplace(std::move(name)).first;
-    if (queue->second.insert(request.place).second) blocked.queues.push_back(queue);
+    if (!queue->second.by_place.emplace(entry->first, &blocked).second) continue;
+    queue->second.demand += blocked.demand;
+    blocked.queues.push_back(queue);
   }
   slot.changes.places.insert(request.place);
   slot.new_entries.places.insert(request.place);
+}
+
+const BlockedRequests::Blocked* BlockedRequests::Queue::NextToWake() const {
+  for (const auto& [place, blocked] : by_place | std::views::take(kWokenMax)) {
+    if (blocked->pending != nullptr) return blocked;
+    if (blocked->demand == QueuePlace::kWholeKey) break;
+  }
+  return nullptr;
+}
+
+void BlockedRequests::CheckNextOf(const Queue& queue, Slot* slot) {
+  if (const Blocked* const next = queue.NextToWake()) slot->changes.places.insert(next->request.place);
 }
 
 void BlockedRequests::SetDeadline(Blocked* blocked, uint64_t until_us) {
@@ -33,13 +49,14 @@ void BlockedRequests::SetDeadline(Blocked* blocked, uint64_t until_us) {
 
 PendingPtr BlockedRequests::Erase(Slot* slot, std::map<std::string, Blocked, std::less<>>::iterator it) {
   for (const auto queue : it->second.queues) {
-    Places& places = queue->second;
-    const bool was_first = *places.begin() == it->first;
-    places.erase(it->first);
-    if (places.empty()) {
+    auto& [by_place, demand] = queue->second;
+    const bool was_in_the_way = by_place.begin()->second == &it->second || it->second.pending == nullptr;
+    by_place.erase(it->first);
+    demand -= it->second.demand;
+    if (by_place.empty()) {
       slot->queues.erase(queue);
-    } else if (was_first && !ORRERY_MUTATION("next-in-line-not-checked")) {
-      slot->changes.places.insert(*places.begin());
+    } else if (was_in_the_way && !ORRERY_MUTATION("next-in-line-not-checked")) {
+      CheckNextOf(queue->second, slot);
     }
   }
   PendingPtr pending = std::move(it->second.pending);
@@ -115,45 +132,53 @@ std::vector<const Request*> BlockedRequests::Candidates(SlotId id) {
   const auto slot = slots_.find(id);
   if (slot == slots_.end()) return {};
   slot->second.new_entries = {};
-  return FirstInLine(slot->second, std::exchange(slot->second.changes, {}));
+  return NextInLine(slot->second, std::exchange(slot->second.changes, {}));
 }
 
 std::vector<const Request*> BlockedRequests::CandidatesForNewEntries(SlotId id) {
   const auto slot = slots_.find(id);
   if (slot == slots_.end()) return {};
-  return FirstInLine(slot->second, std::exchange(slot->second.new_entries, {}));
+  return NextInLine(slot->second, std::exchange(slot->second.new_entries, {}));
 }
 
-std::vector<const Request*> BlockedRequests::FirstInLine(const Slot& slot, const Unchecked& unchecked) {
+std::vector<const Request*> BlockedRequests::NextInLine(const Slot& slot, const Unchecked& unchecked) {
   std::set<std::string_view> places(unchecked.places.begin(), unchecked.places.end());
+  const auto add_next = [&](const Queue& queue) {
+    if (const Blocked* const next = queue.NextToWake()) places.insert(next->request.place);
+  };
   if (unchecked.has_all) {
-    for (const auto& [name, queue] : slot.queues) places.insert(*queue.begin());
+    for (const auto& [name, queue] : slot.queues) add_next(queue);
   }
   for (const uint64_t order : unchecked.orders) {
     auto queue = slot.queues.lower_bound({.order = order});
-    for (; queue != slot.queues.end() && queue->first.order == order; ++queue)
-      places.insert(*queue->second.begin());
+    for (; queue != slot.queues.end() && queue->first.order == order; ++queue) add_next(queue->second);
   }
   for (const auto& [order, part] : unchecked.parts) {
     auto queue = slot.queues.lower_bound({order, part});
     for (; queue != slot.queues.end() && queue->first.order == order && queue->first.part == part; ++queue)
-      places.insert(*queue->second.begin());
+      add_next(queue->second);
   }
   std::vector<const Request*> requests;
   for (const std::string_view place : places) {
     const auto blocked = slot.by_place.find(place);
-    const auto is_first_in = [place](Queues::iterator queue) { return *queue->second.begin() == place; };
-    if (blocked != slot.by_place.end() && blocked->second.pending &&
-        std::ranges::any_of(blocked->second.queues, is_first_in))
+    const auto is_next_in = [&](Queues::iterator queue) {
+      return queue->second.NextToWake() == &blocked->second;
+    };
+    if (blocked != slot.by_place.end() && std::ranges::any_of(blocked->second.queues, is_next_in))
       requests.push_back(&blocked->second.request);
   }
   return requests;
 }
 
 PendingPtr BlockedRequests::Wake(SlotId id, std::string_view place, uint64_t now_us) {
-  Blocked& blocked = slots_.at(id).by_place.find(place)->second;
+  Slot& slot = slots_.at(id);
+  Blocked& blocked = slot.by_place.find(place)->second;
   if (blocked.deadline->first != kLost) SetDeadline(&blocked, now_us + kPatienceUs);
-  return std::exchange(blocked.pending, nullptr);
+  PendingPtr pending = std::exchange(blocked.pending, nullptr);
+  if (blocked.demand == QueuePlace::kWholeKey || ORRERY_MUTATION("one-client-woken-at-a-time"))
+    return pending;
+  for (const auto queue : blocked.queues) CheckNextOf(queue->second, &slot);
+  return pending;
 }
 
 PendingPtr BlockedRequests::Unblock(SlotId id, std::string_view place) {
@@ -189,11 +214,21 @@ std::vector<SlotId> BlockedRequests::slots() const {
   return all;
 }
 
-bool BlockedRequests::IsReserved(const Request& request, std::string_view key) const {
+bool BlockedRequests::IsReserved(const Request& request, std::string_view key, uint64_t elements) const {
   const auto slot = slots_.find(request.slot);
   if (slot == slots_.end()) return false;
-  const auto queue = slot->second.queues.find({storage::KeyOrder(key), {}, request.db, std::string(key)});
-  return queue != slot->second.queues.end() && *queue->second.begin() < request.place;
+  const auto found = slot->second.queues.find({storage::KeyOrder(key), {}, request.db, std::string(key)});
+  if (found == slot->second.queues.end()) return false;
+  const Queue& queue = found->second;
+  uint64_t needed = QueuePlace::DemandIn(request.place) + spare_elements_;
+  if (needed + queue.demand <= elements) return false;
+  size_t ahead = 0;
+  for (const auto& [place, blocked] : queue.by_place) {
+    if (place >= request.place) break;
+    if (!ORRERY_MUTATION("earlier-clients-need-no-elements")) needed += blocked->demand;
+    if (needed > elements || ++ahead == kWokenMax) return true;
+  }
+  return false;
 }
 
 }  // namespace orrery::replication

@@ -217,11 +217,13 @@ class Coordinator final {
   void Block(PendingPtr pending);
   void TouchBlocked(const Execution& applied);
   void WakeBlocked(CoordinatedSlot* slot);
+  bool TryWake(CoordinatedSlot* slot, const Request& request, PendingQueue* put_off);
   bool TryWaitForReaders(CoordinatedSlot* slot, PendingPtr* write);
   void QueueReadersFirst(CoordinatedSlot* slot, PendingQueue* readers);
   void RunUnblocked(CoordinatedSlot* slot, PendingPtr pending, PendingQueue* put_off);
   bool IsLostEntry(NodeId entry) const;
-  void RedirectBlocked();
+  void RedirectBlocked(SlotId id);
+  void RedirectAllBlocked();
   void ExpireBlocked(uint64_t now_us);
   void FinishBlocked(PendingPtr pending, std::string reply);
 
@@ -244,7 +246,7 @@ class Coordinator final {
   TurnShare share_{&context_.options};
   HeavyCommands heavy_{&context_};
   HeavyReads heavy_reads_{&context_.options};
-  BlockedRequests blocked_;
+  BlockedRequests blocked_{context_.options.spare_elements};
   std::map<SlotId, PendingQueue> parked_;   ///< until the hold on their slot ends
   SlotMap<storage::Transaction> in_place_;  ///< the changes of the transaction that runs in place
   std::vector<Execution> in_place_events_;  ///< one for each slot of in_place_, and spare ones

@@ -31,20 +31,26 @@ void Coordinator::TouchBlocked(const Execution& applied) {
 }
 
 void Coordinator::WakeBlocked(CoordinatedSlot* slot) {
-  if (!blocked_.IsTouched(slot->id) || context_.IsOccupied(slot->id)) return;
   PendingQueue put_off;
-  for (const Request* request : blocked_.Candidates(slot->id)) {
-    ORRERY_MARK("blocked request checked");
-    std::string reply = runner_.DryRun(*slot, *request);
-    if (reply.empty()) continue;
-    ORRERY_MARK("blocked request called");
-    if (reply == Request::kRunUnblocked) {
-      RunUnblocked(slot, blocked_.Unblock(slot->id, request->place), &put_off);
-    } else {
-      FinishBlocked(blocked_.Wake(slot->id, request->place, context_.clock->MonotonicUs()), std::move(reply));
-    }
+  for (bool has_woken = true; has_woken && blocked_.IsTouched(slot->id) && !context_.IsOccupied(slot->id);) {
+    has_woken = false;
+    for (const Request* request : blocked_.Candidates(slot->id))
+      has_woken |= TryWake(slot, *request, &put_off);
   }
   QueueReadersFirst(slot, &put_off);
+}
+
+bool Coordinator::TryWake(CoordinatedSlot* slot, const Request& request, PendingQueue* put_off) {
+  ORRERY_MARK("blocked request checked");
+  std::string reply = runner_.DryRun(*slot, request);
+  if (reply.empty()) return false;
+  ORRERY_MARK("blocked request called");
+  if (reply == Request::kRunUnblocked) {
+    RunUnblocked(slot, blocked_.Unblock(slot->id, request.place), put_off);
+  } else {
+    FinishBlocked(blocked_.Wake(slot->id, request.place, context_.clock->MonotonicUs()), std::move(reply));
+  }
+  return true;
 }
 
 // Answers the readers of new entries, and leaves the other blocked requests to WakeBlocked. Returns true if
@@ -100,12 +106,16 @@ void Coordinator::RunUnblocked(CoordinatedSlot* slot, PendingPtr pending, Pendin
 }
 
 // A new coordinator does not know our blocked requests. An empty reply makes their senders ask again there.
-void Coordinator::RedirectBlocked() {
-  for (const SlotId id : blocked_.slots()) {
-    if (CoordinatorInReach(context_, id) == context_.self.node) continue;
+void Coordinator::RedirectBlocked(SlotId id) {
+  if (CoordinatorInReach(context_, id) == context_.self.node) return;
+  for (PendingPtr& pending : blocked_.LeaveAll(id)) {
     ORRERY_MARK("blocked requests sent to another coordinator");
-    for (PendingPtr& pending : blocked_.LeaveAll(id)) FinishBlocked(std::move(pending), {});
+    FinishBlocked(std::move(pending), {});
   }
+}
+
+void Coordinator::RedirectAllBlocked() {
+  for (const SlotId id : blocked_.slots()) RedirectBlocked(id);
 }
 
 void Coordinator::ExpireBlocked(uint64_t now_us) {

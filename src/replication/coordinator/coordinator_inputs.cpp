@@ -143,7 +143,7 @@ void Coordinator::OnReachChanged() {
     replicator_.ForgetRefusals(slot);  // different homes may be absent now
     UpdateParticipants(slot);
   }
-  RedirectBlocked();
+  RedirectAllBlocked();
   blocked_.ExpireLost(std::bind_front(&Coordinator::IsLostEntry, this));
 }
 
@@ -158,7 +158,7 @@ void Coordinator::OnRanksChanged(const Roles& before) {
     runner_.BeginNewBirths(slot);
     ReadQuorum::ResetReadiness(slot);
   }
-  RedirectBlocked();
+  RedirectAllBlocked();
 }
 
 bool Coordinator::IsBusyInChangingSlots() const {
@@ -209,7 +209,7 @@ void Coordinator::OnPlacementsChanged(SlotId id) {
       PassOn(slot->queue.pop_front());
     }
   }
-  RedirectBlocked();
+  RedirectBlocked(id);
   Revisit(id);
 }
 

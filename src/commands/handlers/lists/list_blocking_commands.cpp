@@ -22,7 +22,7 @@ void BPop(CommandContext& context) {
   for (size_t i = 1; i < end_key; ++i) {
     ListKey key = ListAt(context, i);
     if (!IsList(context, key)) return;
-    if (key.empty() || !context.request.MayTake(context.arg(i))) continue;
+    if (key.empty() || !context.request.MayTake(context.arg(i), key.Count())) continue;
     const std::vector<std::string> popped = PopElements(context, &key, kEnd, 1);
     if (popped.empty()) break;  // the list is damaged
     context.reply.Array(2);
@@ -40,8 +40,9 @@ void BLMPop(CommandContext& context) {
 
 // Moves nothing if the source is reserved for another client, but still reports a wrong type.
 void MoveInTurn(CommandContext& context, End from, End to) {
-  if (context.request.MayTake(context.arg(1))) return MoveElement(context, from, to);
-  if (IsList(context, ListAt(context, 1))) context.reply.Null();
+  const ListKey source = ListAt(context, 1);
+  if (context.request.MayTake(context.arg(1), source.Count())) return MoveElement(context, from, to);
+  if (IsList(context, source)) context.reply.Null();
 }
 
 // BLMOVE source destination LEFT|RIGHT LEFT|RIGHT timeout

@@ -73,7 +73,7 @@ void PopFirst(CommandContext& context, const MultiPop& pop) {
   for (size_t i = pop.first_key; i < pop.end_key; ++i) {
     ListKey key = ListAt(context, i);
     if (!IsList(context, key)) return;
-    if (key.empty() || !context.request.MayTake(context.arg(i))) continue;
+    if (key.empty() || !context.request.MayTake(context.arg(i), key.Count())) continue;
     context.reply.Array(2);
     context.reply.BulkString(context.arg(i));
     const auto popped = PopElements(context, &key, pop.end, pop.count);

@@ -34,7 +34,7 @@ void PopFirstZset(CommandContext& context, size_t first_key, size_t end_key, con
   for (size_t i = first_key; i < end_key; ++i) {
     ZsetKey key = ZsetAt(context, i);
     if (!IsZset(context, key)) return;
-    if (key.empty() || !context.request.MayTake(context.arg(i))) continue;
+    if (key.empty() || !context.request.MayTake(context.arg(i), key.Count())) continue;
     context.reply.Array(2);
     context.reply.BulkString(context.arg(i));
     const auto popped = PopMembers(context, &key, options.end, options.count);
@@ -73,7 +73,7 @@ void BZPop(CommandContext& context) {
   for (size_t i = 1; i < end_key; ++i) {
     ZsetKey key = ZsetAt(context, i);
     if (!IsZset(context, key)) return;
-    if (key.empty() || !context.request.MayTake(context.arg(i))) continue;
+    if (key.empty() || !context.request.MayTake(context.arg(i), key.Count())) continue;
     const auto popped = PopMembers(context, &key, kEnd, 1);
     if (popped.empty()) break;  // the sorted set is damaged
     context.reply.Array(3);
