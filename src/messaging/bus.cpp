@@ -16,6 +16,8 @@ constexpr int kStartingTicksMax = 20;
 constexpr int kLoopBits = 16;
 // The number of a message that is a keyspace notification.
 constexpr uint64_t kKeyEventMark = 1;
+// The number of a Snapshot record that a SnapshotEnd will follow.
+constexpr uint64_t kInParts = 1;
 // What a message costs besides its text.
 constexpr size_t kMessageOverheadBytes = 16;
 
@@ -113,18 +115,37 @@ void Bus::SendKeyChange(std::vector<Endpoint>* to, std::string_view key, const T
 void Bus::DropAllCachesThen(std::function<void()> done) {
   if (interests_.Find(TopicKind::kCaches, {}).empty()) return done();
   DropAllCaches();
+  recent_drops_ = 0;
   Sync([done = std::move(done)](bool) { done(); });
 }
 
-void Bus::SendSnapshot(NodeId to) {
-  Send(to, kAllLoops, {Type::kSnapshot});
-  for (size_t i = 0; i < kTopicKinds; ++i) {
-    const auto kind = static_cast<TopicKind>(i);
-    for (const auto& [name, interests] : interests_.topics(kind)) {
-      const auto own = std::ranges::find(interests, self(), &Interest::endpoint);
-      if (own != interests.end()) Send(to, kAllLoops, {Type::kInterest, kind, own->clients, name});
-    }
+// Other tracking clients get a second order only if they have read something since the first.
+void Bus::SendDrops() {
+  constexpr uint64_t kPauseTicksMax = 5;
+  drops_all_caches_ = false;
+  for (const Interest& interest : interests_.Find(TopicKind::kCaches, {}))
+    Send(interest.endpoint, {Type::kDropCaches});
+  for (const auto& [prefix, interests] : interests_.topics(TopicKind::kKeyPrefix))
+    recent_drops_ += interests_.CountClients(interests, Scope::kCluster);
+  recent_drops_ = std::min(recent_drops_, kPauseTicksMax * kDropsPerTick);
+}
+
+// Returns whether it was the last. Changes between the parts travel as usual.
+bool Bus::SendPartOfSnapshot(NodeId to, std::optional<TopicWalk>* walk) {
+  const size_t channels = interests_.CountTopics(TopicKind::kChannel, Scope::kCluster) +
+                          interests_.CountTopics(TopicKind::kShardChannel, Scope::kCluster);
+  const bool is_in_parts = *walk || channels > options_.channels_per_turn;
+  if (!*walk) {
+    walk->emplace();
+    Send(to, kAllLoops, {.type = Type::kSnapshot, .number = is_in_parts ? kInParts : 0});
   }
+  const auto send_own = [&](TopicKind kind, std::string_view name, std::span<const Interest> interests) {
+    const auto own = std::ranges::find(interests, self(), &Interest::endpoint);
+    if (own != interests.end()) Send(to, kAllLoops, {Type::kInterest, kind, own->clients, name});
+  };
+  const bool is_last = interests_.Walk(&**walk, options_.channels_per_turn, send_own);
+  if (is_last && is_in_parts) Send(to, kAllLoops, {Type::kSnapshotEnd});
+  return is_last;
 }
 
 void Bus::StartSync() {
@@ -136,11 +157,10 @@ void Bus::StartSync() {
 }
 
 void Bus::Flush() {
-  for (const NodeId peer : std::exchange(snapshots_due_, {})) SendSnapshot(peer);
-  if (std::exchange(drops_all_caches_, false)) {
-    for (const Interest& interest : interests_.Find(TopicKind::kCaches, {}))
-      Send(interest.endpoint, {Type::kDropCaches});
-  }
+  interests_.Sweep(options_.channels_per_turn);
+  for (auto next = snapshots_out_.begin(); next != snapshots_out_.end();)
+    next = SendPartOfSnapshot(next->first, &next->second) ? snapshots_out_.erase(next) : std::next(next);
+  if (is_drop_due()) SendDrops();
   if (syncs_.has_joined()) StartSync();
   for (auto& [node, writer] : std::exchange(packets_, {})) {
     const Packet packet =
@@ -156,7 +176,10 @@ void Bus::SetPeers(Peers peers) {
   const Peers before = std::exchange(peers_, std::move(peers));
   for (const NodeId peer : before.in_reach) {
     if (InReach(peer)) continue;
-    interests_.EraseIf([peer](Endpoint endpoint) { return endpoint.node == peer; });
+    interests_.Expire({peer, InterestTable::kAnyLoop}, interests_.BeginEpoch());
+    interests_.Sweep(options_.channels_per_turn);
+    snapshots_out_.erase(peer);
+    std::erase_if(snapshots_in_, [peer](const auto& entry) { return entry.first.node == peer; });
     packets_.erase(peer);
     snapshots_seen_.erase(peer);
     syncs_.OnNodeLost(peer);
@@ -164,7 +187,7 @@ void Bus::SetPeers(Peers peers) {
   for (const NodeId peer : peers_.in_reach) {
     if (before.in_reach.contains(peer)) continue;
     Send(peer, kAllLoops, {Type::kHello});
-    snapshots_due_.insert(peer);
+    BeginSnapshot(peer);
   }
   if (before.in_reach != peers_.in_reach && HasTrackingClients() &&
       !ORRERY_MUTATION("caches-outlive-a-lost-peer"))
@@ -207,14 +230,18 @@ void Bus::OnRecord(Endpoint from, uint16_t loops, const Record& record) {
     case Type::kMessage:
       return Deliver(from.node, record);
     case Type::kInterest:
+      if (!is_ready_ && snapshots_in_.contains(from)) starting_ticks_ = 0;  // the member is not down
       return interests_.Set(record.kind, record.name, from, record.number);
     case Type::kHello:
-      if (!ORRERY_MUTATION("hello-gets-no-snapshot")) snapshots_due_.insert(from.node);
+      if (!ORRERY_MUTATION("hello-gets-no-snapshot")) BeginSnapshot(from.node);
       if (HasTrackingClients() && !ORRERY_MUTATION("caches-outlive-a-hello")) ++disruptions_;
       return;
     case Type::kSnapshot:
-      if (!is_ready_) snapshots_seen_[from.node].Add(from.loop, loops);
-      return interests_.EraseIf([from](Endpoint endpoint) { return endpoint == from; });
+      snapshots_in_[from] = interests_.BeginEpoch();
+      if (record.number == kInParts && !ORRERY_MUTATION("snapshots-end-with-their-first-part")) return;
+      [[fallthrough]];
+    case Type::kSnapshotEnd:
+      return EndSnapshot(from, loops);
     case Type::kSync:
       return Send(from, {.type = Type::kSynced, .number = record.number});
     case Type::kSynced:
@@ -225,8 +252,17 @@ void Bus::OnRecord(Endpoint from, uint16_t loops, const Record& record) {
   }
 }
 
+// The earlier interests have stayed until now, so that no message has missed a subscriber.
+void Bus::EndSnapshot(Endpoint from, uint16_t loops) {
+  const auto begun = snapshots_in_.extract(from);
+  if (begun.empty()) return;
+  if (!is_ready_) snapshots_seen_[from.node].Add(from.loop, loops);
+  if (!ORRERY_MUTATION("snapshots-keep-old-interests")) interests_.Expire(from, begun.mapped());
+}
+
 void Bus::Tick() {
   if (listener_ == nullptr) return;
+  recent_drops_ -= std::min(recent_drops_, kDropsPerTick);
   syncs_.Tick();
   syncs_.Deliver();
   if (!is_ready_) ++starting_ticks_;

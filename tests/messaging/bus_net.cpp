@@ -17,7 +17,8 @@ void TestLoop::SetLink(NodeId peer, TestLink::State state) {
   bus.SetPeers(peers);
 }
 
-BusNet::BusNet(const std::vector<uint16_t>& loop_counts, uint64_t seed) : random(seed) {
+BusNet::BusNet(const std::vector<uint16_t>& loop_counts, uint64_t seed, size_t channels_per_turn)
+    : random(seed), channels_per_turn_(channels_per_turn) {
   for (size_t i = 0; i < loop_counts.size(); ++i) {
     for (uint16_t loop = 0; loop < loop_counts[i]; ++loop) AddLoop({NodeId{i + 1}, loop}, loop_counts[i]);
   }
@@ -29,7 +30,7 @@ BusNet::BusNet(const std::vector<uint16_t>& loop_counts, uint64_t seed) : random
 }
 
 void BusNet::AddLoop(Endpoint self, uint16_t loop_count) {
-  Bus::Options options{self, loop_count};
+  Bus::Options options{.self = self, .loops = loop_count, .channels_per_turn = channels_per_turn_};
   options.send = [this, self](NodeId to, const Bus::Packet& packet) {
     bytes_to[to] += packet->size();
     nodes_[self.node][self.loop]->links[to].packets.push_back(packet);
@@ -48,7 +49,8 @@ void BusNet::Step() {
       loop.bus.Tick();
       loop.invalidator.Tick();
     }
-    while (loop.bus.has_output()) loop.bus.Flush();
+    // Long work thus takes several steps.
+    for (int turns = 0; turns < kTurnsPerStep && loop.bus.has_output(); ++turns) loop.bus.Flush();
   }
 }
 

@@ -54,9 +54,9 @@ struct TestLoop final : BusListener {
 /// Nodes 1, 2, ... with these numbers of loops, and random delays between them.
 class BusNet {
  public:
-  static constexpr int kStepsPerTick = 5;
+  static constexpr int kStepsPerTick = 5, kTurnsPerStep = 2;
 
-  BusNet(const std::vector<uint16_t>& loop_counts, uint64_t seed);
+  BusNet(const std::vector<uint16_t>& loop_counts, uint64_t seed, size_t channels_per_turn = 1);
   void Step();
   void RunTicks(int ticks) {
     for (int i = 0; i < ticks * kStepsPerTick; ++i) Step();
@@ -71,6 +71,7 @@ class BusNet {
   void AddLoop(Endpoint self, uint16_t loop_count);
   void Deliver(TestLoop& loop);
 
+  const size_t channels_per_turn_;
   std::map<NodeId, std::vector<TestLoop*>> nodes_;
 };
 

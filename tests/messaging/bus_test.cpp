@@ -53,6 +53,49 @@ TEST_F(BusTest, AChangeCostsFewBytesAmongManyChannels) {
   EXPECT_EQ(bus(2).interests().topics(TopicKind::kChannel).size(), 9'999U);
 }
 
+class ManyChannelsTest : public BusTest {
+ protected:
+  static constexpr size_t kChannels = 100;
+  ManyChannelsTest() {
+    for (size_t i = 0; i < kChannels; ++i) bus(4).SetInterest(TopicKind::kChannel, std::to_string(i), 1);
+    Settle();
+  }
+  size_t known() { return bus(0).interests().topics(TopicKind::kChannel).size(); }
+};
+
+TEST_F(ManyChannelsTest, ThoseOfALostNodeGoAndComeBackInSteps) {
+  for (const auto& [state, in_the_end] :
+       {std::pair(TestLink::State::kDown, size_t{0}), std::pair(TestLink::State::kUp, kChannels)}) {
+    net_.loops[0].SetLink(NodeId{3}, state);
+    Settle();
+    EXPECT_GT(known(), 0U);
+    EXPECT_LT(known(), kChannels);
+    net_.RunTicks(20);
+    EXPECT_EQ(known(), in_the_end);
+  }
+}
+
+// Node 3 answers the Hello of loop 1 with a snapshot for all loops of node 2.
+TEST_F(ManyChannelsTest, NoneIsMissingDuringASecondSnapshot) {
+  net_.loops[1].SetLink(NodeId{3}, TestLink::State::kDown);
+  net_.loops[1].SetLink(NodeId{3}, TestLink::State::kUp);
+  for (int step = 0; step < 200; ++step, net_.Step())
+    ASSERT_EQ(bus(2).interests().topics(TopicKind::kChannel).size(), kChannels);
+}
+
+TEST_F(BusTest, ALongFlushDoesNotFloodTheListenersOfPrefixes) {
+  bus(0).SetInterest(TopicKind::kCaches, {}, 5000);
+  bus(0).SetInterest(TopicKind::kKeyPrefix, {}, 5000);
+  Settle();
+  TestLoop& listener = net_.loops[0];
+  for (int step = 0; step < 10 * BusNet::kStepsPerTick; ++step, net_.Step()) bus(4).DropAllCaches();
+  EXPECT_LE(listener.drops, 3);
+  bus(4).DropAllCaches();
+  listener.cache["late"] = 0;
+  net_.RunTicks(6);
+  EXPECT_TRUE(listener.cache.empty());
+}
+
 TEST_F(BusTest, PublishersWaitForASlowNodeButNotForever) {
   bus(4).SetInterest(TopicKind::kChannel, "c", 1);
   Settle();
@@ -148,7 +191,8 @@ TEST(InterestTableTest, CountsTheTopicsOfItsOwnNode) {
   EXPECT_EQ(table.CountClients(table.Find(TopicKind::kChannel, "a"), Scope::kNode), 5u);
   table.Set(TopicKind::kChannel, "a", {NodeId{1}, 0}, 0);
   EXPECT_EQ(table.CountTopics(TopicKind::kChannel, Scope::kNode), 1u);
-  table.EraseIf([](Endpoint endpoint) { return endpoint.loop == 1; });
+  table.Expire({NodeId{1}, 1}, table.BeginEpoch());
+  table.Sweep(2);
   EXPECT_EQ(table.CountTopics(TopicKind::kChannel, Scope::kNode), 0u);
   EXPECT_EQ(table.CountTopics(TopicKind::kChannel, Scope::kCluster), 2u);
 }

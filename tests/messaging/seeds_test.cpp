@@ -2,8 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <set>
+#include <utility>
 
 #include "messaging/bus_net.h"
 #include "orrery/base/marks.h"
@@ -62,6 +64,16 @@ class BusRun {
     for (TestLoop& loop : net_.loops) {
       Expect(clients_[&loop].owed.empty(), "a message was lost");
       Expect(loop.drops == 0, "a cache was dropped without a reason");
+    }
+    net_.RunTicks(2);
+    for (TestLoop& loop : net_.loops) CheckInterests(loop);
+  }
+
+  void CheckInterests(const TestLoop& loop) {
+    for (const auto& [channel, interests] : loop.bus.interests().topics(TopicKind::kChannel)) {
+      const auto subscribers = std::ranges::count_if(
+          clients_, [&](const auto& entry) { return entry.second.channels.contains(channel); });
+      Expect(std::cmp_equal(subscribers, interests.size()), "a loop has wrong interests");
     }
   }
 
@@ -163,8 +175,9 @@ TEST(BusSeedsTest, KeepsItsPromises) {
 
 #ifdef ORRERY_MUTATIONS
 TEST(BusSeedsDeathTest, CatchesEveryMutation) {
-  for (const char* name : {"hello-gets-no-snapshot", "caches-outlive-a-hello", "caches-outlive-a-lost-peer",
-                           "caches-outlive-a-silent-peer", "caches-outlive-a-dispute"}) {
+  for (const char* name :
+       {"hello-gets-no-snapshot", "caches-outlive-a-hello", "caches-outlive-a-lost-peer",
+        "caches-outlive-a-silent-peer", "caches-outlive-a-dispute", "snapshots-keep-old-interests"}) {
     const auto run = [name] {
       EnableMutation(name);
       std::_Exit(FirstFailure(300).empty() ? 1 : 0);

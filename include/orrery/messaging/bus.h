@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -65,7 +66,8 @@ class Bus {
   struct Options {
     Endpoint self;
     uint16_t loops = 1;
-    int sync_ticks = 7;  ///< how long Sync waits for a silent node
+    int sync_ticks = 7;               ///< how long Sync waits for a silent node
+    size_t channels_per_turn = 2048;  ///< of a snapshot or a sweep
     /// Leads to OnPacket on one loop of the node. Packets keep their order, unless the link breaks.
     std::function<void(NodeId to, const Packet& packet)> send = {};
     /// Leads to OnPosted on another loop of this node, in order.
@@ -107,12 +109,13 @@ class Bus {
   }
   /// Sends the change to the endpoints, and clears the list.
   void SendKeyChange(std::vector<Endpoint>* to, std::string_view key, const Tracker& writer, bool by_prefix);
-  /// Tells every tracking client in the cluster to drop its cache, after a flush.
+  /// Tells every tracking client in the cluster to drop its cache, after a flush. The flush of a database
+  /// calls this in thousands of turns. If that would flood the clients that listen to prefixes, the order
+  /// waits for a few ticks, and replaces the key changes until then.
   void DropAllCaches() { drops_all_caches_ = true; }
   /// The same, and calls done when all loops in reach have done so. Calls it at once if no client has a
   /// cache.
   void DropAllCachesThen(std::function<void()> done);
-  bool drops_all_caches() const { return drops_all_caches_; }
   /// The same for the clients of one loop, after a failure.
   void DropCachesAt(Endpoint loop) {
     Send(loop, {.type = Record::Type::kDropCaches, .number = static_cast<uint64_t>(DropCause::kFailure)});
@@ -121,7 +124,8 @@ class Bus {
   void Sync(SyncRounds::Done done) { syncs_.Join(std::move(done)); }
 
   bool has_output() const {
-    return !packets_.empty() || !snapshots_due_.empty() || drops_all_caches_ || syncs_.has_joined();
+    return !packets_.empty() || !snapshots_out_.empty() || is_drop_due() || syncs_.has_joined() ||
+           interests_.has_expired();
   }
   /// May leave new output behind.
   void Flush();
@@ -138,6 +142,7 @@ class Bus {
  private:
   static constexpr uint64_t kUnsyncedBytesMax = 256 << 10;
   static constexpr uint64_t kWindowBytes = 8 << 20;
+  static constexpr uint64_t kDropsPerTick = 1000;
 
   /// The loops of a peer that have sent their snapshot.
   struct SeenLoops {
@@ -156,7 +161,11 @@ class Bus {
   void Broadcast(const Record& record);
   uint64_t SendMessage(const Record& message, Scope counted);
   void Deliver(NodeId from, const Record& message);
-  void SendSnapshot(NodeId to);
+  bool is_drop_due() const { return drops_all_caches_ && recent_drops_ < kDropsPerTick; }
+  void SendDrops();
+  void BeginSnapshot(NodeId to) { snapshots_out_[to] = {}; }
+  bool SendPartOfSnapshot(NodeId to, std::optional<TopicWalk>* walk);
+  void EndSnapshot(Endpoint from, uint16_t loops);
   void StartSync();
   void RenewWindow();
   void OnRecord(Endpoint from, uint16_t loops, const Record& record);
@@ -168,8 +177,10 @@ class Bus {
   InterestTable interests_;
   SyncRounds syncs_;
   std::map<NodeId, PacketWriter> packets_;
-  std::set<NodeId> snapshots_due_;
+  std::map<NodeId, std::optional<TopicWalk>> snapshots_out_;  ///< no walk until the first part has left
+  std::map<Endpoint, uint64_t> snapshots_in_;                 ///< the epoch that each has begun
   bool drops_all_caches_ = false;
+  uint64_t recent_drops_ = 0;  ///< one for each order and each client that listens to a prefix
   uint64_t disruptions_ = 0;
   uint64_t published_bytes_ = 0;
   uint64_t window_end_ = kWindowBytes;  ///< the limit for published_bytes_

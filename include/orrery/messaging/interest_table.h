@@ -28,12 +28,19 @@ inline constexpr size_t kTopicKinds = 6;
 struct Interest {
   Endpoint endpoint;
   uint64_t clients = 0;
+  uint64_t epoch = 0;  ///< of the table, when the number was set
 };
 
 /// Whose clients a question is about.
 enum class Scope : uint8_t {
   kCluster,
   kNode,  ///< the node that keeps the table
+};
+
+/// A walk over all topics that takes several steps.
+struct TopicWalk {
+  size_t kinds_done = 0;
+  std::string next_name;
 };
 
 /// Who listens to what, in the whole cluster. A change costs O(log topics) plus the topic's endpoints.
@@ -46,8 +53,21 @@ class InterestTable {
 
   /// 0 clients removes the interest.
   void Set(TopicKind kind, std::string_view name, Endpoint endpoint, uint64_t clients);
-  /// Removes all interests of some endpoints. Visits every topic.
-  void EraseIf(const std::function<bool(Endpoint)>& is_gone);
+
+  /// For Expire: all loops of a node.
+  static constexpr uint16_t kAnyLoop = UINT16_MAX;
+  /// Later calls of Set belong to the returned epoch, or to a later one.
+  uint64_t BeginEpoch() { return ++epoch_; }
+  /// Lets Sweep remove the interests that the endpoint has not set since this epoch began.
+  void Expire(Endpoint endpoint, uint64_t epoch);
+  bool has_expired() const { return !expired_before_.empty(); }
+  /// Takes a step of Walk. Expired interests count like others until it has reached them.
+  void Sweep(size_t channels_max);
+
+  /// Visits the next topics, and returns whether these were the last. The first step has all topics that are
+  /// not channels. The visitor may remove its topic.
+  using Visitor = std::function<void(TopicKind kind, std::string_view name, std::span<const Interest>)>;
+  bool Walk(TopicWalk* walk, size_t channels_max, const Visitor& visit) const;
 
   const Topics& topics(TopicKind kind) const { return topics_[static_cast<size_t>(kind)]; }
   std::span<const Interest> Find(TopicKind kind, std::string_view name) const;
@@ -61,13 +81,17 @@ class InterestTable {
   bool has_keyspace_listeners() const { return keyspace_topics_ > 0; }
 
  private:
+  bool IsExpired(const Interest& interest) const;
   template <typename Edit>
-  Topics::iterator Change(TopicKind kind, Topics::iterator topic, const Edit& edit);
+  void Change(TopicKind kind, Topics::iterator topic, const Edit& edit);
 
   const NodeId self_;
   std::array<Topics, kTopicKinds> topics_;
   std::array<size_t, kTopicKinds> own_topics_{};  ///< those with a listener at this node
   size_t keyspace_topics_ = 0;
+  uint64_t epoch_ = 0;
+  std::map<Endpoint, uint64_t> expired_before_;  ///< epochs; empty once the sweep has ended
+  TopicWalk sweep_;
 };
 
 }  // namespace orrery::messaging

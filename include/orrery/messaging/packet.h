@@ -19,14 +19,15 @@ constexpr LoopMask MaskOf(size_t loop) {
 /// One item of a packet. All types have the same fields, so that a reader can skip an unknown type.
 struct Record {
   enum class Type : uint8_t {
-    kHello = 1,       ///< the sender may have lost records in either direction, and asks for a snapshot
-    kSnapshot = 2,    ///< all interests of the sender follow, and replace the earlier ones
-    kInterest = 3,    ///< `number` clients of the sender listen to the topic
-    kMessage = 4,     ///< `payload` was published to the topic; `number` is 1 for a keyspace notification
-    kSync = 5,        ///< asks for a kSynced with the same `number`
-    kSynced = 6,      ///< the sender has processed everything before that kSync
-    kKeyChange = 7,   ///< the key `name` has changed; see KeyChange
-    kDropCaches = 8,  ///< `number` is a DropCause
+    kHello = 1,        ///< the sender may have lost records in either direction, and asks for a snapshot
+    kSnapshot = 2,     ///< all interests of the sender follow; `number` is 1 if not all in this packet
+    kInterest = 3,     ///< `number` clients of the sender listen to the topic
+    kMessage = 4,      ///< `payload` was published to the topic; `number` is 1 for a keyspace notification
+    kSync = 5,         ///< asks for a kSynced with the same `number`
+    kSynced = 6,       ///< the sender has processed everything before that kSync
+    kKeyChange = 7,    ///< the key `name` has changed; see KeyChange
+    kDropCaches = 8,   ///< `number` is a DropCause
+    kSnapshotEnd = 9,  ///< of a snapshot in several packets
   };
 
   Type type = Type::kHello;

@@ -160,13 +160,18 @@ bool TrackingTable::Hears(const Session& session, const messaging::KeyChange& ch
 }
 
 void TrackingTable::InvalidatePrefixes(std::span<const messaging::KeyChange> changes) {
+  std::vector<const messaging::KeyChange*> matches;
   std::vector<std::string_view> keys;
   for (const auto& [prefix, clients] : subscribers_.topics(TopicKind::kKeyPrefix)) {
+    matches.clear();
+    for (const messaging::KeyChange& change : changes) {
+      if (change.by_prefix && change.key.starts_with(prefix)) matches.push_back(&change);
+    }
+    if (matches.empty()) continue;
     for (const auto& [id, client] : clients) {
       keys.clear();
-      for (const messaging::KeyChange& change : changes) {
-        if (change.by_prefix && change.key.starts_with(prefix) && Hears(client->session(), change))
-          keys.push_back(change.key);
+      for (const messaging::KeyChange* change : matches) {
+        if (Hears(client->session(), *change)) keys.push_back(change->key);
       }
       if (!keys.empty()) SendInvalidation(*client, keys);
     }
