@@ -129,11 +129,12 @@ void CopyCounter::AfterCommit() {
   }
 }
 
-// Polls with exponential backoff.
-void CopyCounter::AskAgain(uint64_t id, Wait* wait, uint64_t now_us) {
+// Polls with exponential backoff. Returns whether it was time to.
+bool CopyCounter::AskAgain(uint64_t id, Wait* wait, uint64_t now_us) {
+  if (now_us < wait->asked_us + wait->pause_us) return false;
   const bool answered = std::all_of(wait->slots.begin(), wait->slots.end(),
                                     [](const auto& slot) { return slot.second.awaited.empty(); });
-  if (now_us < wait->asked_us + (answered ? wait->pause_us : kPatienceUs)) return;
+  if (!answered && now_us < wait->asked_us + kPatienceUs) return false;
   ORRERY_MARK("copies that WAIT waits for are counted again");
   wait->asked_us = now_us;
   wait->pause_us = std::min(2 * wait->pause_us, kPauseMaxUs);
@@ -142,15 +143,19 @@ void CopyCounter::AskAgain(uint64_t id, Wait* wait, uint64_t now_us) {
     asked.awaited.clear();
     Ask(id, slot, &asked);
   }
+  return true;
 }
 
 void CopyCounter::Tick() {
   const uint64_t now_us = context_.clock->MonotonicUs();
   std::erase_if(waits_, [](const auto& entry) { return entry.second.given_up->load(); });
   for (auto& [id, wait] : waits_) {
-    AskAgain(id, &wait, now_us);
-    changed_.insert(id);
+    const auto has_just_passed = [&](uint64_t us) { return ticked_us_ < us && us <= now_us; };
+    if (AskAgain(id, &wait, now_us) || has_just_passed(wait.deadline_us) ||
+        has_just_passed(wait.begun_us + kPatienceUs))
+      changed_.insert(id);
   }
+  ticked_us_ = now_us;
   Arm();
 }
 

@@ -73,7 +73,7 @@ class CopyCounter {
   };
 
   void Ask(uint64_t id, SlotId slot, Slot* asked);
-  void AskAgain(uint64_t id, Wait* wait, uint64_t now_us);
+  bool AskAgain(uint64_t id, Wait* wait, uint64_t now_us);
   void AddOwn(SlotId slot, Slot* asked) const;
   void Count(SlotId slot, Slot* asked, bool is_late) const;
   bool IsOver(Wait* wait, uint64_t now_us) const;
@@ -85,6 +85,7 @@ class CopyCounter {
   uint64_t next_id_ = 1;
   std::map<uint64_t, Wait> waits_;
   std::set<uint64_t> changed_;  ///< waits to check after the commit
+  uint64_t ticked_us_ = 0;
   bool armed_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< for the timer, which may outlive us
 };

@@ -67,8 +67,25 @@ void ClientList::OnConfig() {
   memory_limit_ = ClientMemoryLimit(config);
 }
 
-void ClientList::Tick(uint64_t now_us) {
-  ForEach([now_us](ClientConnection& client) { client.OnTick(now_us); });
+void ClientList::Tick() {
+  if (!is_tick_posted_) TickSome();
+}
+
+// Thousands of clients may time out together, and each takes several system calls.
+void ClientList::TickSome() {
+  constexpr size_t kClientsPerTurn = 1024;
+  const uint64_t now_us = loop().MonotonicUs();
+  for (size_t count = 0; count < kClientsPerTurn; ++count) {
+    const auto next = clients_.lower_bound(next_to_tick_);
+    if (next == clients_.end()) return EndTick();
+    next_to_tick_ = next->first + 1;
+    if (!next->second->closed()) next->second->OnTick(now_us);
+  }
+  PostOnce(&ClientList::is_tick_posted_, &ClientList::TickSome);
+}
+
+void ClientList::EndTick() {
+  next_to_tick_ = 0;
   EvictBeyondLimit();
   MeasureBuffers();
 }

@@ -67,7 +67,7 @@ class ClientList {
   /// Call it when the loop's settings have changed.
   void OnConfig();
   /// Call it once a second.
-  void Tick(uint64_t now_us);
+  void Tick();
   /// Updates the sizes of the clients' buffers in the metrics. Visits every client.
   void MeasureBuffers();
 
@@ -106,6 +106,8 @@ class ClientList {
     if (load.needs_turn() && window_.LinesFor(load).is_turn_due())
       PostOnce(&ClientList::turns_scheduled_, &ClientList::GiveTurns);
   }
+  void TickSome();
+  void EndTick();
   void ResumePaused();
   void GiveTurns();
   void WatchLines();
@@ -129,6 +131,8 @@ class ClientList {
   ReplySizes first_replies_;  ///< see ReplyGuess
   runtime::TimerId line_timer_ = runtime::kNoTimer;
   bool turns_scheduled_ = false;
+  bool is_tick_posted_ = false;
+  uint64_t next_to_tick_ = 0;  ///< a client id
 
   std::map<uint64_t, std::unique_ptr<ClientConnection>> clients_;
   /// Closed connections that still have commands in flight, or subscriptions.

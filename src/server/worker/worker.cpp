@@ -173,7 +173,7 @@ void Worker::Tick() {
   if (threshold_ms != 0 && late_ms >= threshold_ms)
     state_.latency.Add("loop-turn", loop().WallMs() / 1000, late_ms);
   UpdateRates(now_us);
-  clients_.Tick(now_us);
+  clients_.Tick();
   MeasureThread();
   tracking_.Tick();
   if (index() == 0) announcer_.Announce(node(), config());
