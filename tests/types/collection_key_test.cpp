@@ -2,8 +2,11 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <map>
 #include <random>
+#include <ranges>
+#include <set>
 
 #include "orrery/storage/row_key.h"
 #include "orrery/types/derived_index.h"
@@ -202,6 +205,30 @@ TEST_F(CollectionKeyTest, OfTwoCollectionsTheNewestValueThatIsLeftDecides) {
   ExpectEqual();
 }
 
+// Removing the newest value leaves only a bound for the time of the others.
+TEST_F(CollectionKeyTest, TwoTypesTakeTurnsAsTheirNewestValuesGo) {
+  const auto type_of = [](uint64_t ms) { return ms % 2 == 0 ? KeyType::kHash : KeyType::kSet; };
+  const auto change = [&](TestSlot& slot, uint64_t ms, bool adds) {
+    return *slot.Run([&](Transaction& transaction) {
+      CollectionKey key(&transaction, 0, "key", type_of(ms));
+      adds ? void(key.Put(std::to_string(ms), "")) : void(key.Erase(std::to_string(ms)));
+    });
+  };
+  constexpr std::array<uint64_t, 9> kTimes = {1, 2, 4, 5, 7, 8, 9, 10, 12};
+  std::vector<Event> of_sets;
+  for (const uint64_t ms : kTimes) {
+    TestSlot& side = type_of(ms) == KeyType::kHash ? a_ : b_;
+    side.set_now_ms(10'000 + ms);
+    const Event event = change(side, ms, /*adds=*/true);
+    if (&side == &b_) of_sets.push_back(event);
+  }
+  for (const Event& event : of_sets) a_.Apply(event);
+  for (const uint64_t ms : kTimes | std::views::reverse) {
+    ASSERT_EQ(TypeAt(a_), type_of(ms)) << ms;
+    change(a_, ms, /*adds=*/false);
+  }
+}
+
 TEST_F(CollectionKeyTest, OverwritingTakesEveryTypeAway) {
   Put(a_, "f", "1");
   SetString(a_);
@@ -312,6 +339,27 @@ TEST_F(CollectionKeyTest, SampleWithRepeatsIsMixedAndEndsAtARefusal) {
       EXPECT_EQ(Hash(transaction).Sample(9000, &chance, may_take).size(), allowed);
       EXPECT_EQ(offered, allowed + 1);
     }
+  });
+}
+
+// A page of a scan has such elements. Nearly all draws miss them, and find the first few instead.
+TEST_F(CollectionKeyTest, DistinctSampleOfASmallPartOfTheOrderIsSpread) {
+  std::set<uint64_t> orders;
+  a_.Run([&](Transaction& transaction) {
+    for (int i = 0; orders.size() < 1000; ++i) {
+      const std::string field = std::to_string(i);
+      if (ElementOrder(field) > kElementOrders / 1000) continue;
+      orders.insert(ElementOrder(field));
+      Hash(transaction).Put(field, "v");
+    }
+  });
+  a_.Run([&](Transaction& transaction) {
+    Chance chance(transaction);
+    const std::vector<std::string> sample = Hash(transaction).SampleDistinct(30, &chance);
+    EXPECT_EQ(std::set(sample.begin(), sample.end()).size(), 30U);
+    const uint64_t early = *std::next(orders.begin(), 16);
+    EXPECT_LT(std::ranges::count_if(sample, [&](const auto& field) { return ElementOrder(field) < early; }),
+              8);
   });
 }
 

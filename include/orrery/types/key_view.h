@@ -146,7 +146,9 @@ class KeyView {
   void CountOwnRows(Collections* found) const;
   uint64_t CountStoredExpiredFields() const;
   KeyType Resolve(const Collections& found) const;
-  causality::HybridTime NewestOf(storage::RowTag tag, const Collections& found) const;
+  bool HasNewerValue(storage::RowTag tag, storage::RowTag rival, const Collections& found) const;
+  causality::HybridTime NewestOf(storage::RowTag tag, const Collections& found,
+                                 causality::HybridTime enough) const;
 
   storage::Transaction* transaction_;
   InlineBytes stored_key_;

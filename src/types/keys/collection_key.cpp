@@ -153,18 +153,21 @@ void CollectionKey::ShuffleFirst(uint64_t n, Chance* chance, std::vector<std::st
 std::vector<std::string> CollectionKey::SampleDistinct(uint64_t n, Chance* chance) const {
   n = std::min(n, Count());
   if (n == 0) return {};
-  if (SamplesAll(n)) {
-    std::vector<std::string> all = AllElements();
-    if (!transaction().status().ok()) return {};
-    ShuffleFirst(n, chance, &all);
-    all.resize(n);
-    return all;
-  }
   if (n == 1) return Sample(1, chance);
+  // If the elements fill a small part of the order, most draws find the same few.
+  constexpr uint64_t kSpareDraws = 16;
   std::set<std::string> sample;
-  for (; sample.size() < n && transaction().status().ok(); transaction().MayTakeBreak())
+  const uint64_t draws_max = SamplesAll(n) ? 0 : 2 * n + kSpareDraws;
+  for (uint64_t draws = 0; draws < draws_max && transaction().status().ok(); ++draws) {
     sample.insert(SampleOne(chance));
-  return {sample.begin(), sample.end()};
+    if (sample.size() == n) return {sample.begin(), sample.end()};
+    transaction().MayTakeBreak();
+  }
+  std::vector<std::string> all = AllElements();
+  if (!transaction().status().ok()) return {};
+  ShuffleFirst(n, chance, &all);
+  all.resize(n);
+  return all;
 }
 
 void CollectionKey::PrepareKey() {

@@ -160,20 +160,34 @@ KeyType KeyView::Resolve(const Collections& found) const {
   for (const RowTag tag : storage::kRowTags) {
     const bool is_element = tag != RowTag::kHead && tag != RowTag::kString;
     if (!is_element || found.expired || found.elements[static_cast<size_t>(tag)] == 0) continue;
-    if (!shown || std::pair(NewestOf(*shown, found), *shown) < std::pair(NewestOf(tag, found), tag))
-      shown = tag;
+    if (!shown || !HasNewerValue(*shown, tag, found)) shown = tag;
   }
   return shown ? TypeOfTag(*shown) : KeyType::kNone;
 }
 
-HybridTime KeyView::NewestOf(RowTag tag, const Collections& found) const {
+// Whether the type has a value that is newer than all of its rival's. The type with the later bound usually
+// wins, and its first rows show that.
+bool KeyView::HasNewerValue(RowTag tag, RowTag rival, const Collections& found) const {
+  const HybridTime rival_bound = found.newest[static_cast<size_t>(rival)];
+  const HybridTime bound =
+      tag == RowTag::kString ? NewestValueTime(row()) : found.newest[static_cast<size_t>(tag)];
+  if (bound > rival_bound) {
+    const HybridTime newest = NewestOf(tag, found, rival_bound + 1);
+    return newest > rival_bound || newest > NewestOf(rival, found, newest);
+  }
+  const HybridTime rival_newest = NewestOf(rival, found, bound);
+  return bound > rival_newest && NewestOf(tag, found, rival_newest + 1) > rival_newest;
+}
+
+// The time of the type's newest value, or of any value that is new enough.
+HybridTime KeyView::NewestOf(RowTag tag, const Collections& found, HybridTime enough) const {
   if (tag == RowTag::kString) return NewestValueTime(row());
   const auto i = static_cast<size_t>(tag);
   if (found.newest_is_exact[i]) return found.newest[i];
   HybridTime newest = 0;
   transaction_->Scan(TagPrefix(tag), {}, [&](std::string_view, const Row& element) {
     newest = std::max(newest, NewestValueTime(element));
-    return newest < found.newest[i];
+    return newest < std::min(enough, found.newest[i]);
   });
   return newest;
 }

@@ -254,11 +254,14 @@ void XAutoClaim(CommandContext& context) {
   StreamKey key = StreamAt(context, 1);
   ConsumerGroup group(&key, context.arg(2));
   if (!GroupExists(context, key, group)) return;
-  const uint64_t attempts = 10 * count;
+  uint64_t attempts = 10 * count, idle = 0;
   std::deque<PendingEntry> entries;  // a vector would move them all between two breaks
   group.VisitPending({*start}, [&](const PendingEntry& pending) {
     entries.push_back(pending);
-    return entries.size() <= attempts;
+    if (entries.size() > attempts) return false;  // this one is for the cursor
+    if (MsSince(context, pending.delivered_ms) >= options.min_idle_ms && ++idle == count)
+      attempts = entries.size();
+    return true;
   });
   Claimer claimer(&context, &key, &group, options);
   size_t next = 0;
