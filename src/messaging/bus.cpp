@@ -105,7 +105,7 @@ uint64_t Bus::CountReceivers(TopicKind kind, std::string_view name, Scope scope)
 
 void Bus::SendKeyChange(std::vector<Endpoint>* to, std::string_view key, const Tracker& writer,
                         bool by_prefix) {
-  if (drops_all_caches_) return to->clear();
+  if (by_prefix ? drops_all_caches_ : is_drop_due()) return to->clear();
   const TopicKind kind = by_prefix ? TopicKind::kKeyPrefix : TopicKind::kCaches;
   TakeByNode(to, [&](NodeId node, LoopMask loops) {
     Send(node, loops, {Type::kKeyChange, kind, node == writer.node ? writer.client : 0, key});
@@ -119,7 +119,7 @@ void Bus::DropAllCachesThen(std::function<void()> done) {
   Sync([done = std::move(done)](bool) { done(); });
 }
 
-// Other tracking clients get a second order only if they have read something since the first.
+// Only the listeners of prefixes count for the pause. The others get a second push only after another read.
 void Bus::SendDrops() {
   constexpr uint64_t kPauseTicksMax = 5;
   drops_all_caches_ = false;
@@ -134,7 +134,8 @@ void Bus::SendDrops() {
 bool Bus::SendPartOfSnapshot(NodeId to, std::optional<TopicWalk>* walk) {
   const size_t channels = interests_.CountTopics(TopicKind::kChannel, Scope::kCluster) +
                           interests_.CountTopics(TopicKind::kShardChannel, Scope::kCluster);
-  const bool is_in_parts = *walk || channels > options_.channels_per_turn;
+  const size_t channels_max = feature_level_ >= kSnapshotPartsLevel ? options_.channels_per_turn : SIZE_MAX;
+  const bool is_in_parts = *walk || channels > channels_max;
   if (!*walk) {
     walk->emplace();
     Send(to, kAllLoops, {.type = Type::kSnapshot, .number = is_in_parts ? kInParts : 0});
@@ -143,7 +144,7 @@ bool Bus::SendPartOfSnapshot(NodeId to, std::optional<TopicWalk>* walk) {
     const auto own = std::ranges::find(interests, self(), &Interest::endpoint);
     if (own != interests.end()) Send(to, kAllLoops, {Type::kInterest, kind, own->clients, name});
   };
-  const bool is_last = interests_.Walk(&**walk, options_.channels_per_turn, send_own);
+  const bool is_last = interests_.Walk(&**walk, channels_max, send_own);
   if (is_last && is_in_parts) Send(to, kAllLoops, {Type::kSnapshotEnd});
   return is_last;
 }

@@ -49,7 +49,10 @@ bool InterestTable::Walk(TopicWalk* walk, size_t channels_max, const Visitor& vi
     const bool is_channel = kind == TopicKind::kChannel || kind == TopicKind::kShardChannel;
     for (auto next = topics(kind).lower_bound(walk->next_name); next != topics(kind).end();) {
       const auto& [name, interests] = *next++;
-      if (is_channel && channels_max-- == 0) return walk->next_name = name, false;
+      if (is_channel && channels_max-- == 0) {
+        walk->next_name = name;
+        return false;
+      }
       visit(kind, name, interests);
     }
   }

@@ -246,10 +246,8 @@ Status StagedChanges::RemoveUpToEnd(const causality::ScopeRemoval& scope,
     view_->ForgetPassed();
     return status;
   };
-  for (std::string done_to; scope.rows > 1; pause()) {
-    const auto front =
-        FrontOfRange(slot_, scope, done_to, std::min<size_t>(scope.rows, kRowsAtOnce), kBytesAtOnce, *view_);
-    if (!front) break;
+  for (std::string done_to;
+       const auto front = FrontOfRange(slot_, scope, done_to, kRowsAtOnce, kBytesAtOnce, *view_); pause()) {
     if (Status s = remove(*front); !s.ok()) return s;
     done_to = front->end;
   }

@@ -75,6 +75,15 @@ TEST_F(ManyChannelsTest, ThoseOfALostNodeGoAndComeBackInSteps) {
   }
 }
 
+TEST_F(ManyChannelsTest, ASnapshotIsWholeWhileAMemberCannotTakeParts) {
+  bus(4).SetFeatureLevel(kSnapshotPartsLevel - 1);
+  net_.loops[0].SetLink(NodeId{3}, TestLink::State::kDown);
+  net_.RunTicks(20);
+  net_.loops[0].SetLink(NodeId{3}, TestLink::State::kUp);
+  for (int step = 0; step < 20 && known() == 0; ++step) net_.Step();
+  EXPECT_EQ(known(), kChannels);
+}
+
 // Node 3 answers the Hello of loop 1 with a snapshot for all loops of node 2.
 TEST_F(ManyChannelsTest, NoneIsMissingDuringASecondSnapshot) {
   net_.loops[1].SetLink(NodeId{3}, TestLink::State::kDown);
@@ -88,10 +97,14 @@ TEST_F(BusTest, ALongFlushDoesNotFloodTheListenersOfPrefixes) {
   bus(0).SetInterest(TopicKind::kKeyPrefix, {}, 5000);
   Settle();
   TestLoop& listener = net_.loops[0];
-  for (int step = 0; step < 10 * BusNet::kStepsPerTick; ++step, net_.Step()) bus(4).DropAllCaches();
+  for (int step = 0; step < 12 * BusNet::kStepsPerTick; ++step, net_.Step()) bus(4).DropAllCaches();
   EXPECT_LE(listener.drops, 3);
   bus(4).DropAllCaches();
-  listener.cache["late"] = 0;
+  listener.cache = {{"late", 0}, {"read", 0}};
+  net_.loops[4].invalidator.AddReader(0, "read", bus(0).self());
+  net_.loops[4].invalidator.InvalidateReaders(0, "read", {});
+  net_.RunTicks(1);
+  EXPECT_EQ(listener.cache.size(), 1U) << "only the order waits";
   net_.RunTicks(6);
   EXPECT_TRUE(listener.cache.empty());
 }

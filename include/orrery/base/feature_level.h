@@ -32,6 +32,7 @@ inline constexpr uint32_t kRecordPiecesLevel = 3;    ///< large commit records i
 inline constexpr uint32_t kRequestContextLevel = 3;  ///< requests carry a time, `databases` and a share
 inline constexpr uint32_t kRolesLevel = 3;           ///< the ranks of the homes decide which one coordinates
 inline constexpr uint32_t kSentinelLevel = 3;        ///< members keep their Sentinel ports up to date
+inline constexpr uint32_t kSnapshotPartsLevel = 3;   ///< Record::Type::kSnapshotEnd
 inline constexpr uint32_t kSparingLevel = 3;         ///< ScopeRemoval::spared
 inline constexpr uint32_t kStreamsLevel = 2;
 inline constexpr uint32_t kTransactionsLevel = 2;

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "orrery/base/feature_level.h"
 #include "orrery/messaging/interest_table.h"
 #include "orrery/messaging/packet.h"
 #include "orrery/messaging/sync_rounds.h"
@@ -111,7 +112,7 @@ class Bus {
   void SendKeyChange(std::vector<Endpoint>* to, std::string_view key, const Tracker& writer, bool by_prefix);
   /// Tells every tracking client in the cluster to drop its cache, after a flush. The flush of a database
   /// calls this in thousands of turns. If that would flood the clients that listen to prefixes, the order
-  /// waits for a few ticks, and replaces the key changes until then.
+  /// waits for a few ticks, and replaces their key changes until then.
   void DropAllCaches() { drops_all_caches_ = true; }
   /// The same, and calls done when all loops in reach have done so. Calls it at once if no client has a
   /// cache.
@@ -134,6 +135,8 @@ class Bus {
 
   /// A broken link must show as a call without that peer, even if it is back at once.
   void SetPeers(Peers peers);
+  /// The lowest among the members.
+  void SetFeatureLevel(uint32_t level) { feature_level_ = level; }
   void OnPacket(NodeId from, const Packet& packet);
   void OnPosted(NodeId from, std::string_view packet);
   /// Call this every kTickMs.
@@ -174,6 +177,7 @@ class Bus {
   const Options options_;
   BusListener* listener_ = nullptr;
   Peers peers_{.in_reach = {}, .are_all = false};
+  uint32_t feature_level_ = kCurrentFeatureLevel;
   InterestTable interests_;
   SyncRounds syncs_;
   std::map<NodeId, PacketWriter> packets_;

@@ -26,6 +26,7 @@ void BlockingOperation::Start(const CommandSpec& spec, Args args, std::shared_pt
     if (keys.empty()) slots.push_back(slot);
     keys.push_back(key);
   }
+  is_atomic_ = RunsAsTransaction(environment(), spec, args);
   Enqueue(std::move(slots), timeout.ms, blocked, Demand());
   if (is_abandoned()) return Conclude(NullReply());
   if (keys_.size() == 1) return Take(keys_.begin()->first, call_->keys());
@@ -35,11 +36,10 @@ void BlockingOperation::Start(const CommandSpec& spec, Args args, std::shared_pt
 }
 
 // Without a transaction, two moves between slots could get the same element.
-uint64_t BlockingOperation::Demand() {
-  const bool is_alone = call_->moves_across_slots() &&
-                        !ORRERY_MUTATION("moves-without-transactions-share-a-key") &&
-                        !RunsAsTransaction(environment(), call_->spec(), call_->args());
-  return is_alone ? replication::QueuePlace::kWholeKey : call_->count();
+uint64_t BlockingOperation::Demand() const {
+  const bool may_share =
+      !call_->moves_across_slots() || is_atomic_ || ORRERY_MUTATION("moves-without-transactions-share-a-key");
+  return may_share ? call_->count() : replication::QueuePlace::kWholeKey;
 }
 
 void BlockingOperation::OnReady(SlotId slot, const std::string& key) {
@@ -52,8 +52,7 @@ void BlockingOperation::Take(SlotId slot, Args keys) {
          [this](replication::Response response) { OnTried(TakeReply(std::move(response))); });
 }
 
-// Moves an element between two slots. A woken client keeps the source reserved through all three steps, so
-// that no other blocked client gets the same element.
+// Moves an element between two slots. A woken client keeps its reservation through all three steps.
 void BlockingOperation::Move() {
   const auto start = [own_place = has_waited() ? std::string() : place()](
                          DispatchEnvironment* inside, const CommandCall& call, const SessionOptions& options,
@@ -61,12 +60,13 @@ void BlockingOperation::Move() {
     std::make_shared<GatherOperation>(inside, options, std::move(done))
         ->Start(*call.spec, call.args, SplitBySlot(*call.spec, call.args), own_place);
   };
-  RunAcrossSlots(&environment(), {&call_->spec(), call_->args()}, session(), start,
-                 [this, alive = shared_from_this()](std::string reply) {
-                   if (finished()) return;
-                   if (has_waited() && !IsNull(reply)) Leave();
-                   OnTried(std::move(reply));
-                 });
+  const auto run = is_atomic_ ? RunAtomically : RunAcrossSlots;
+  run(&environment(), {&call_->spec(), call_->args()}, session(), start,
+      [this, alive = shared_from_this()](std::string reply) {
+        if (finished()) return;
+        if (has_waited() && !IsNull(reply)) Leave();
+        OnTried(std::move(reply));
+      });
 }
 
 void BlockingOperation::OnTried(std::string reply) {

@@ -23,7 +23,7 @@ class BlockingOperation final : public WaitingOperation {
   void Start(const CommandSpec& spec, Args args, std::shared_ptr<BlockedCall> blocked);
 
  private:
-  uint64_t Demand();
+  uint64_t Demand() const;
   void Take(SlotId slot, Args keys);
   void Move();
   void OnTried(std::string reply);
@@ -34,6 +34,7 @@ class BlockingOperation final : public WaitingOperation {
   std::shared_ptr<const PopCall> call_;
   /// False if the timeout is invalid. The handler reports that, so errors come in the same order as in Redis.
   bool may_wait_ = true;
+  bool is_atomic_ = false;  ///< for a move between slots; the setting may change while the client waits
   std::map<SlotId, ArgViews> keys_;  ///< each slot has them in the order of the arguments
 };
 

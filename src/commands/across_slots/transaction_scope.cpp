@@ -43,6 +43,13 @@ struct SavedCommand {
   StartOperation start;
 };
 
+std::shared_ptr<const SavedCommand> Save(const CommandCall& call, const SessionOptions& session,
+                                         const StartOperation& start) {
+  const auto command = std::make_shared<SavedCommand>(SavedCommand{session, call.spec, {}, start});
+  command->args.Assign(call.args, call.shared);
+  return command;
+}
+
 class SingleCommandScope final : public TransactionScope {
  public:
   SingleCommandScope(DispatchEnvironment* outside, replication::Attempt* own_attempt,
@@ -152,16 +159,19 @@ SessionOptions AtOneInstant(SessionOptions session, ClusterAccess& cluster) {
 void RunAcrossSlots(DispatchEnvironment* environment, const CommandCall& call, const SessionOptions& session,
                     const StartOperation& start, Dispatcher::Done done) {
   const CommandSpec& spec = *call.spec;
-  const bool is_atomic = RunsAsTransaction(*environment, spec, call.args);
+  if (RunsAsTransaction(*environment, spec, call.args))
+    return RunAtomically(environment, call, session, start, std::move(done));
   // Inside a transaction, the attempt chooses the instant and starts again.
   const bool may_repeat =
       !Writes(spec, call.args) && !session.is_pipelined && environment->transactions != nullptr;
-  if (!is_atomic && !may_repeat)
+  if (!may_repeat)
     return start(environment, call, AtOneInstant(session, environment->cluster), std::move(done));
-  const auto command = std::make_shared<SavedCommand>(SavedCommand{session, &spec, {}, start});
-  command->args.Assign(call.args, call.shared);
-  if (is_atomic) return RunAsTransaction(environment, command, /*is_retry=*/false, std::move(done));
-  ReadAtOneInstant(environment, command, ReadInstants(), std::move(done));
+  ReadAtOneInstant(environment, Save(call, session, start), ReadInstants(), std::move(done));
+}
+
+void RunAtomically(DispatchEnvironment* environment, const CommandCall& call, const SessionOptions& session,
+                   const StartOperation& start, Dispatcher::Done done) {
+  RunAsTransaction(environment, Save(call, session, start), /*is_retry=*/false, std::move(done));
 }
 
 }  // namespace orrery::commands

@@ -13,6 +13,7 @@ void CopyCounter::Await(const std::vector<SlotId>& slots, uint64_t replicas, uin
   const uint64_t id = next_id_++;
   Wait& wait = waits_[id];
   wait.replicas = replicas;
+  wait.on_disk = on_disk;
   wait.deadline_us = timeout_ms == 0 ? 0 : now_us + timeout_ms * 1000;
   wait.given_up = std::move(given_up);
   wait.done = std::move(done);
@@ -151,7 +152,8 @@ void CopyCounter::Tick() {
   std::erase_if(waits_, [](const auto& entry) { return entry.second.given_up->load(); });
   for (auto& [id, wait] : waits_) {
     const auto has_just_passed = [&](uint64_t us) { return ticked_us_ < us && us <= now_us; };
-    if (AskAgain(id, &wait, now_us) || has_just_passed(wait.deadline_us) ||
+    // No message tells of our own syncs.
+    if (AskAgain(id, &wait, now_us) || wait.on_disk || has_just_passed(wait.deadline_us) ||
         has_just_passed(wait.begun_us + kPatienceUs))
       changed_.insert(id);
   }

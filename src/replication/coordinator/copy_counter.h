@@ -64,6 +64,7 @@ class CopyCounter {
   struct Wait {
     std::map<SlotId, Slot> slots;
     uint64_t replicas = 0;
+    bool on_disk = false;
     uint64_t deadline_us = 0;  ///< 0: none
     GivenUp given_up;
     Done done;

@@ -107,9 +107,8 @@ Result<bool> SlotReplica::ApplyScopesOf(const Event& slice, StoredEvent* event, 
     // BeginSlices has done that. Pruning may since have made this false, but a second removal does no harm.
     if (ErasesSlot(scope)) continue;
     ScopeProgress& progress = event->progress();
-    // A trim of many rows fills its slice, so it comes last.
-    const bool may_be_long = &scope == &slice.scopes.back() ||
-                             (has_large_values() && !ORRERY_MUTATION("only-the-last-trim-is-divided"));
+    const bool may_be_long =
+        &scope == &slice.scopes.back() || !ORRERY_MUTATION("only-the-last-trim-is-divided");
     if (const auto front = may_be_long ? FrontOfTrim(scope, progress, sizes) : std::nullopt) {
       ORRERY_MARK("trim applied in slices");
       if (Status s = ApplyRange(*front); !s.ok()) return s;

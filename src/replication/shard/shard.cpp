@@ -166,6 +166,7 @@ void Shard::Tick() {
   const uint64_t due_us = std::exchange(ticked_us_, now_us) + kTickUs;
   context_.patience.Tick(now_us);
   if (!bus_.is_ready()) feed_.OnReachChanged();  // a lone node sees no other event
+  bus_.SetFeatureLevel(context_.view->feature_level);
   bus_.Tick();
   const uint64_t lane_ticks = outbox_.Tick();
   std::erase_if(pieces_, [this](const auto& of_peer) {

@@ -61,7 +61,8 @@ void Shard::Rest(uint64_t rest_us, bool is_for_store) {
   });
 }
 
-// Runs before replies are released, so that invalidations are on their way when a writer gets its reply.
+// Runs before replies are released, so that invalidations are on their way when a writer gets its reply. For
+// an exception, see Bus::DropAllCaches.
 void Shard::FlushBus() {
   feed_.AfterCommit();
   if (!bus_.has_output()) return;

@@ -128,7 +128,7 @@ void ConsumerGroup::SetActivity(std::string_view consumer, const Activity& activ
 uint64_t ConsumerGroup::RemoveConsumer(std::string_view consumer) {
   transaction_.Clear(consumers_prefix_ + std::string(consumer));
   const OwnedPending owned(&transaction_, pending_prefix_, consumer);
-  // The walk is bounded, but may skip rows. The index is then quick to confirm that there is one owner.
+  // The walk is bounded. A damaged store may skip rows silently, so the index must agree.
   const uint64_t count = owned.count();
   if (IsWorthARange(count) && ((CountPendingRows(count + 1) == count && PendingCount() == count) ||
                                ORRERY_MUTATION("consumers-take-the-entries-of-others-along")))
