@@ -44,6 +44,14 @@ class BatchPipelineTest : public testing::Test, private CommandRunner {
     running.done(reply);
     return running.batch.statements.size();
   }
+  /// The first key of each script that has started.
+  std::vector<std::string_view> RunningKeys() const {
+    std::vector<std::string_view> keys;
+    for (const Started& running : started_) {
+      for (const commands::Statement& script : running.batch.statements) keys.push_back(script.args[3]);
+    }
+    return keys;
+  }
   /// Runs a first script, so that the next three form a group.
   void StartGroupOfThree() {
     for (int i = 0; i < 4; ++i) Add({"a"});
@@ -95,14 +103,35 @@ TEST_F(BatchPipelineTest, OnlyNeighboursWithTheSameSlotsShareATransaction) {
   EXPECT_TRUE(pipeline_->empty());
 }
 
-TEST_F(BatchPipelineTest, ConfinedScriptsRunSideBySideUntilOneRepeatsASlot) {
+// Regression: after the first repeated slot, all later scripts ran one by one.
+TEST_F(BatchPipelineTest, AConfinedScriptWaitsOnlyForItsOwnSlot) {
   for (const char* key : {"a", "b", "{a}1", "c"}) Add({key}, /*is_confined=*/true);
-  EXPECT_EQ(started_.size(), 2u);
+  EXPECT_THAT(RunningKeys(), ElementsAre("a", "b", "c"));
   AnswerOldest(":1\r\n");
-  EXPECT_FALSE(pipeline_->empty());
-  for (const char* reply : {":2\r\n", ":3\r\n", ":4\r\n"}) Answer(reply);
-  EXPECT_THAT(replies_, ElementsAre(":1\r\n", ":2\r\n", ":3\r\n", ":4\r\n"));
+  EXPECT_THAT(RunningKeys(), ElementsAre("b", "c", "{a}1"));
+  for (int i = 0; i < 3; ++i) AnswerOldest(":1\r\n");
+  EXPECT_EQ(replies_.size(), 4u);
   EXPECT_TRUE(pipeline_->empty());
+}
+
+TEST_F(BatchPipelineTest, ManyConfinedScriptsOfOneSlotAreGatheredInOrder) {
+  for (const char* key : {"a", "b", "{a}1", "{b}1", "{a}2", "{b}2", "{a}3"}) Add({key}, /*is_confined=*/true);
+  for (int i = 0; i < 2; ++i) AnswerOldest(":0\r\n");
+  EXPECT_THAT(RunningKeys(), ElementsAre("{a}1", "{a}2", "{a}3"));
+  Answer("*3\r\n:1\r\n:2\r\n:3\r\n");
+  EXPECT_THAT(RunningKeys(), ElementsAre("{b}1", "{b}2"));
+  Answer("*2\r\n:1\r\n:2\r\n");
+  EXPECT_TRUE(pipeline_->empty());
+}
+
+TEST_F(BatchPipelineTest, APauseHoldsAWaitingConfinedScriptBack) {
+  for (const char* key : {"a", "{a}1"}) Add({key}, /*is_confined=*/true);
+  writes_are_paused_ = true;
+  Answer(":1\r\n");
+  EXPECT_TRUE(started_.empty());
+  writes_are_paused_ = false;
+  std::exchange(after_pause_, nullptr)();
+  EXPECT_THAT(RunningKeys(), ElementsAre("{a}1"));
 }
 
 TEST_F(BatchPipelineTest, AScriptThatMayTouchAnyKeyRunsAlone) {

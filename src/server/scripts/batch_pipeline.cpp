@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 #include "orrery/base/sort_unique.h"
@@ -46,10 +47,9 @@ void BatchPipeline::AddScript(commands::Statement statement, bool may_overlap, c
                               CommandRunner::Done done) {
   Member script{{}, std::move(done)};
   script.statements.push_back(std::move(statement));
-  if (may_overlap && queue_.empty() && commands::ArgumentBytes(script.statements) <= kGroupBytesMax) {
+  if (may_overlap && commands::ArgumentBytes(script.statements) <= kGroupBytesMax) {
     const Slots slots = DeclaredSlots(script.statements);
-    if (slots.size() == 1 && !std::ranges::contains(side_by_side_, slots[0]))
-      return RunBesideOthers(slots[0], std::move(script), caller);
+    if (slots.size() == 1) script.confined_to = slots[0];
   }
   Enqueue(std::move(script), caller);
 }
@@ -65,12 +65,49 @@ void BatchPipeline::Enqueue(Member member, const Caller& caller) {
   if (!is_running_) RunNext();
 }
 
-void BatchPipeline::RunBesideOthers(SlotId slot, Member script, const Caller& caller) {
+// The scripts at the front of the queue whose order matters only within each slot.
+size_t BatchPipeline::CountConfined() const {
+  if (singles_ > 0) return 0;
+  const auto must_wait = [](const Member& member) { return !member.confined_to || !member.error.empty(); };
+  return static_cast<size_t>(std::ranges::find_if(queue_, must_wait) - queue_.begin());
+}
+
+// A round trip serves either many scripts of one slot, or one script of each slot.
+bool BatchPipeline::IsBatchBetter(size_t confined) const {
+  const auto of_first_slot = static_cast<size_t>(std::ranges::count(
+      queue_ | std::views::take(confined), queue_.front().confined_to, &Member::confined_to));
+  return of_first_slot * of_first_slot > confined + side_by_side_.size();
+}
+
+// Starts the first script of each free slot. Returns whether there was one.
+bool BatchPipeline::StartSideBySide(size_t confined) {
+  size_t skipped = 0;
+  for (size_t left = confined; left > 0; --left) {
+    const auto next = queue_.begin() + static_cast<ptrdiff_t>(skipped);
+    if (std::ranges::contains(side_by_side_, next->confined_to)) {
+      ++skipped;
+      continue;
+    }
+    Member script = std::move(*next);
+    queue_.erase(next);
+    RunBesideOthers(std::move(script));
+  }
+  return skipped < confined;
+}
+
+void BatchPipeline::GatherSlotOfFirst() {
+  std::ranges::stable_partition(
+      queue_ | std::views::take(CountConfined()),
+      [slot = queue_.front().confined_to](const Member& script) { return script.confined_to == slot; });
+}
+
+void BatchPipeline::RunBesideOthers(Member script) {
+  const SlotId slot = *script.confined_to;
   side_by_side_.push_back(slot);
   commands::Batch batch;
   batch.written = written_;
   batch.statements = std::move(script.statements);
-  runner_.RunBatch(std::move(batch), caller,
+  runner_.RunBatch(std::move(batch), caller_,
                    [self = shared_from_this(), slot, done = std::move(script.done)](std::string reply) {
                      std::erase(self->side_by_side_, slot);
                      done(std::move(reply));
@@ -112,14 +149,30 @@ void BatchPipeline::RunNext() {
   is_running_ = true;
   while (shared_ && !is_delayed_) AnswerFromSharedReply();
   if (is_delayed_) return;
-  while (!queue_.empty() && (is_abandoned_ || !queue_.front().error.empty()))
-    AnswerFirst(std::move(queue_.front().error));
+  while (!queue_.empty()) {
+    if (is_abandoned_ || !queue_.front().error.empty()) {
+      AnswerFirst(std::move(queue_.front().error));
+      continue;
+    }
+    const size_t confined = CountConfined();
+    if (confined == 0 || IsBatchBetter(confined)) break;
+    if (AwaitsPause(confined)) return;
+    if (!StartSideBySide(confined)) break;
+  }
   is_running_ = !queue_.empty() && side_by_side_.empty();
-  if (!is_running_) return;
+  if (is_running_) RunGroup();
+}
+
+// The connection has checked each member when it arrived, but a pause may have begun since. A client with
+// unanswered commands stays in its list, and so does its pipeline.
+bool BatchPipeline::AwaitsPause(size_t count) {
+  return await_pause_(GroupMayWrite(count), [this] { ResumeAfterPause(); });
+}
+
+void BatchPipeline::RunGroup() {
+  GatherSlotOfFirst();
   const size_t count = GroupSize();
-  // The connection has checked each member when it arrived, but a pause may have begun since. A client with
-  // unanswered commands stays in its list, and so does its pipeline.
-  if (await_pause_(GroupMayWrite(count), [this] { ResumeAfterPause(); })) return;
+  if (AwaitsPause(count)) return;
   commands::Batch batch;
   batch.is_exec = count > 1 || queue_.front().is_exec;
   batch.is_pipeline = count > 1 && !queue_.front().is_exec;  // which may end after any statement

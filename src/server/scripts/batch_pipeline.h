@@ -18,9 +18,9 @@ namespace orrery::server {
 
 /// The scripts and transactions that one client has sent in a row, and that have no reply yet. Each sees what
 /// the earlier ones did. Confined scripts of different slots cannot affect each other, so they run side by
-/// side. All others queue up. Neighbours of one kind that use the same slots run as one batch, so that they
-/// share its round trips and its commit. Owned by the client's session, and by the callback of the running
-/// batch.
+/// side, and may overtake each other. All others queue up. Neighbours of one kind that use the same slots run
+/// as one batch, so that they share its round trips and its commit. Owned by the client's session, and by the
+/// callback of the running batch.
 class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
  public:
   /// Returns true if CLIENT PAUSE holds such a batch back now. It then calls `retry` when the pause ends.
@@ -63,6 +63,7 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
     std::vector<commands::Statement> statements;
     CommandRunner::Done done;
     bool is_exec = false;
+    std::optional<SlotId> confined_to = {};
     std::string error = {};  ///< the reply, if it was killed with its group or refused after a pause
   };
 
@@ -76,11 +77,17 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   };
 
   void Enqueue(Member member, const Caller& caller);
-  void RunBesideOthers(SlotId slot, Member script, const Caller& caller);
+  size_t CountConfined() const;
+  bool IsBatchBetter(size_t confined) const;
+  bool StartSideBySide(size_t confined);
+  void RunBesideOthers(Member script);
+  void GatherSlotOfFirst();
   size_t GroupSize() const;
   bool GroupMayWrite(size_t count) const;
   void ResumeAfterPause();
   void RunNext();
+  void RunGroup();
+  bool AwaitsPause(size_t count);
   void OnReply(size_t count, std::string reply);
   void AnswerFromSharedReply();
   void OnGroupFailed(size_t count, const std::string& error);
@@ -91,8 +98,8 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   const AwaitPause await_pause_;
   const Recheck recheck_;
   Caller caller_;
-  std::vector<SlotId> side_by_side_;  ///< the slots of the running scripts that have skipped the queue
-  std::deque<Member> queue_;          ///< waits until those have ended
+  std::vector<SlotId> side_by_side_;  ///< the slots of the confined scripts that are running
+  std::deque<Member> queue_;          ///< all other kinds wait until those have ended
   size_t singles_ = 0;  ///< how many of the first members run one by one, because their group has failed
   commands::BatchFailure failure_;
   std::optional<SharedReply> shared_;
