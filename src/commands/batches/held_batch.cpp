@@ -22,7 +22,7 @@ constexpr size_t kUnshownBytesMax = size_t{256} << 10;
 
 // Whether all requests of the command leave at once, so that later ones cannot overtake them.
 bool TakesOneRound(const CommandSpec& spec, Args args) {
-  return SplitOperation::IsOneRoundInTransaction(spec, args) || Dispatcher::SoleSlot(spec, args);
+  return Dispatcher::SoleSlot(spec, args) || SplitOperation::IsOneRoundInTransaction(spec, args);
 }
 
 bool NeedsNoReply(const ScriptSession& script) {
@@ -68,7 +68,8 @@ replication::Grouping HeldBatch::Job::Grouping() const {
     } else if (const auto slot = Dispatcher::SoleSlot(*statement.spec, args)) {
       grouping.slots.push_back(*slot);
     } else {
-      may_share = may_share && !may_write && statement.spec->routing == RoutingPolicy::kEach;
+      may_share = may_share && (TakesOneRound(*statement.spec, args) ||
+                                (!may_write && statement.spec->routing == RoutingPolicy::kEach));
       DeclareSlots(*statement.spec, args, &grouping);
     }
   }
@@ -121,13 +122,13 @@ void HeldBatch::Continue() {
   started() < end_ ? StartStatements(started() + 1) : Commit();
 }
 
-// The end of the single-slot commands that can be sent together now.
+// The end of the commands that can be sent together now.
 size_t HeldBatch::EndOfRound() const {
   size_t end = started();
   for (size_t words = 0, bytes = 0; end < end_; ++end) {
     if (end - started() == kStatementsPerRound || words >= kWordsPerRound || bytes >= kBytesPerRound) break;
     const Statement& statement = job_->batch.statements[end];
-    if (statement.script || !Dispatcher::SoleSlot(*statement.spec, ViewsOf(statement.args))) break;
+    if (statement.script || !TakesOneRound(*statement.spec, ViewsOf(statement.args))) break;
     words += statement.args.size();
     bytes += statement.args.bytes();
   }

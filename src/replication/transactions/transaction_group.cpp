@@ -70,9 +70,7 @@ class TransactionGroup::Body final : public TransactionBody {
   Grouping::Kind kind() const { return group_->members_.front().grouping.kind; }
   /// Once false, it stays so.
   bool TakesAnotherMember();
-  bool MayStartAnotherMember() const {
-    return members_.back().has_submitted_all() || ORRERY_MUTATION("members-of-a-group-overlap");
-  }
+  bool MayStartAnotherMember() const;
   void Continue();
 
   const std::shared_ptr<TransactionGroup> group_;
@@ -90,6 +88,13 @@ bool TransactionGroup::Body::TakesAnotherMember() {
   is_full_ = is_full_ || members_.size() == group_->members_.size() || bytes_ >= kGroupBytesMax ||
              group_->clock_.MonotonicUs() >= started_us_ + kGroupUsMax;
   return !is_full_;
+}
+
+// Only the replies show what a reader costs. So readers start in growing waves.
+bool TransactionGroup::Body::MayStartAnotherMember() const {
+  const size_t growth = ORRERY_MUTATION("readers-of-a-group-go-one-by-one") ? 1 : 4;
+  if (kind() == Grouping::Kind::kReads && members_.size() > growth * committed_) return false;
+  return members_.back().has_submitted_all() || ORRERY_MUTATION("members-of-a-group-overlap");
 }
 
 void TransactionGroup::Body::Continue() {
@@ -112,11 +117,10 @@ void TransactionGroup::MemberAttempt::Route(PendingPtr command) {
   group_.attempt_.Route(std::move(command));
 }
 
-// A script may ask for the ChangedSlots, which are known only after the replies. Only the replies show what a
-// reader costs.
+// A script may ask for the ChangedSlots, which are known only after the replies.
 void TransactionGroup::MemberAttempt::SubmitLast(const std::function<void()>& submit) {
   group_.TakesAnotherMember() ? submit() : group_.attempt_.SubmitLast(submit);
-  has_submitted_all_ = !group_.TakesGuesses() && group_.kind() != Grouping::Kind::kReads;
+  has_submitted_all_ = !group_.TakesGuesses();
   group_.Continue();
 }
 

@@ -79,6 +79,29 @@ TEST_F(GroupScenario, ReadersShareTheirHoldsAndSeeWholeTransfers) {
   Settle();
 }
 
+TEST_F(GroupScenario, ReadersDoNotTakeARoundTripEach) {
+  const Command read = Multi({{"GET", KeyOf('r', 0)}, {"GET", KeyOf('r', 1)}});
+  const Call* alone = Send(entry_, read);
+  Await(alone);
+  Calls readers;
+  while (readers.size() < 32) readers.push_back(Send(entry_, read));
+  for (const Call* call : readers) EXPECT_TRUE(Await(call).starts_with("*2"));
+  EXPECT_LT(readers.back()->replied_us - readers.front()->invoked_us,
+            8 * (alone->replied_us - alone->invoked_us));
+}
+
+TEST_F(GroupScenario, WritersWithADelOfSeveralSlotsShareAndKeepTheirOrder) {
+  const std::string first = KeyOf('r', 0) + ":own", second = KeyOf('r', 1) + ":own";
+  Calls calls;
+  while (calls.size() < 20)
+    calls.push_back(
+        Send(entry_,
+             Multi({{"INCR", first}, {"INCR", second}, {"DEL", first, second}, {"EXISTS", first, second}})));
+  for (const Call* call : calls) EXPECT_EQ(Await(call), "*4\r\n:1\r\n:1\r\n:2\r\n:0\r\n");
+  EXPECT_GT(Groups(), groups_before_);
+  Settle();
+}
+
 TEST_F(GroupScenario, EachMoveGetsAnElementOfItsOwn) {
   Push(8);
   Calls calls;

@@ -197,9 +197,9 @@ TEST_F(TransactionScenario, TooLargeATransactionChangesNothingAndFreesItsSlots) 
 // Clients of the coordinator keep the line longer than a forwarded request may be old.
 TEST_F(TransactionScenario, ClientsOfOtherNodesDoNotStarveInALongLine) {
   cluster().network().SetSlow(anchor_, other_, 10'000);
-  // A command over two slots keeps these transactions from forming groups.
+  // An MGET of two slots keeps these writers from forming groups.
   const auto local = [&] {
-    return Send(anchor_, Multi({{"DECRBY", from_, "1"}, {"INCRBY", to_, "1"}, {"EXISTS", from_, to_}}));
+    return Send(anchor_, Multi({{"DECRBY", from_, "1"}, {"INCRBY", to_, "1"}, {"MGET", from_, to_}}));
   };
   std::vector<const Call*> line(40);
   for (const Call*& call : line) call = local();
