@@ -60,6 +60,15 @@ class GuardedIteratorTest : public testing::Test {
     rows_.erase(rows_.lower_bound(NumberedKey(first)), rows_.lower_bound(NumberedKey(end)));
   }
 
+  std::vector<rocksdb::LiveFileMetaData> CompactAll() {
+    rocksdb::CompactRangeOptions all;
+    all.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
+    EXPECT_TRUE(db_->CompactRange(all, nullptr, nullptr).ok());
+    std::vector<rocksdb::LiveFileMetaData> files;
+    db_->GetLiveFilesMetaData(&files);
+    return files;
+  }
+
   enum class Outcome { kAllRows, kError, kRowsSkipped };
   Outcome Walk(const std::string& from, bool guarded) {
     return Walk(GuardedIterator(db_.get(), db_->DefaultColumnFamily(), {}, guarded), from);
@@ -79,6 +88,26 @@ class GuardedIteratorTest : public testing::Test {
     return expected == rows_.end() ? Outcome::kAllRows : Outcome::kRowsSkipped;
   }
 
+  /// Each iterator gives up among deleted rows, and the next one goes on where it says.
+  Outcome WalkInParts() {
+    rocksdb::ReadOptions options;
+    options.max_skippable_internal_keys = 100;
+    auto expected = rows_.begin();
+    for (std::string from = NumberedKey(0);; ++stops_) {
+      GuardedIterator it(db_.get(), db_->DefaultColumnFamily(), options, /*guarded=*/true);
+      for (it.Seek(from); it.Valid(); it.Next(), ++expected) {
+        if (expected == rows_.end() || it.key() != expected->first) return Outcome::kRowsSkipped;
+        from = expected->first + '\0';
+      }
+      if (it.status().ok()) return expected == rows_.end() ? Outcome::kAllRows : Outcome::kRowsSkipped;
+      const std::string reached = it.status().IsIncomplete() ? it.KeyReached() : "";
+      if (reached <= from) options.max_skippable_internal_keys *= 2;
+      if (reached.empty()) return Outcome::kError;
+      from = std::max(from, reached);
+    }
+  }
+
+  size_t stops_ = 0;
   const std::string path_ = NewTestDirectory();
   TestRandom random_;
   std::unique_ptr<rocksdb::DB> db_;
@@ -132,12 +161,8 @@ TEST_F(GuardedIteratorTest, KeepsTheErrorWhereARangeDeletionBegins) {
 
 // RocksDB 7.8 also forgets the error in the first block of a level's next file, without any range deletion.
 TEST_F(GuardedIteratorTest, KeepsTheErrorWhereAFileBegins) {
-  rocksdb::CompactRangeOptions all;
-  all.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
-  ASSERT_TRUE(db_->CompactRange(all, nullptr, nullptr).ok());
+  const auto files = CompactAll();
   ASSERT_EQ(Walk(NumberedKey(0), false), Outcome::kAllRows);
-  std::vector<rocksdb::LiveFileMetaData> files;
-  db_->GetLiveFilesMetaData(&files);
   ASSERT_GT(files.size(), 1u);
   int skipped_by_rocksdb = 0;
   for (const rocksdb::LiveFileMetaData& file : files) {
@@ -150,6 +175,25 @@ TEST_F(GuardedIteratorTest, KeepsTheErrorWhereAFileBegins) {
   }
   if (ROCKSDB_MAJOR < 8) {
     EXPECT_GT(skipped_by_rocksdb, 0);
+  }
+}
+
+// The iterator that has forgotten such an error gives up behind the damaged block.
+TEST_F(GuardedIteratorTest, KeepsTheErrorWhenItStopsAmongDeletedRows) {
+  for (uint64_t i = 0; i < kNumberedKeys; ++i) Put(i);
+  const auto files = CompactAll();
+  for (uint64_t i = 0; i < kNumberedKeys; ++i) {
+    if (std::ranges::contains(files, NumberedKey(i), &rocksdb::LiveFileMetaData::smallestkey)) continue;
+    ASSERT_TRUE(db_->Delete({}, NumberedKey(i)).ok());
+    rows_.erase(NumberedKey(i));
+  }
+  ASSERT_EQ(WalkInParts(), Outcome::kAllRows);
+  EXPECT_GT(stops_, rows_.size());
+  for (const rocksdb::LiveFileMetaData& file : files) {
+    const std::filesystem::path path = file.directory + "/" + file.relative_filename;
+    FlipByte(path, 200);
+    EXPECT_EQ(WalkInParts(), Outcome::kError) << path;
+    FlipByte(path, 200);
   }
 }
 

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "orrery/storage/range_removal.h"
+#include "orrery/storage/row_key.h"
 #include "storage/store_harness.h"
 
 // The contract of RowStore (row_store.h), tested with both implementations.
@@ -276,8 +278,28 @@ TEST_P(RowStoreContract, WalkInPartsFindsAllKeysBesideADeletedRange) {
   PutCommitted(rows);
   store().DeletePrefix(Table::kRows, "other ");
   ASSERT_TRUE(store().Commit(Durability::kMemory).ok());
-  EXPECT_EQ(ReadInParts(store(), Table::kRows, "row", 100), left);
+  size_t stops = 0;
+  EXPECT_EQ(ReadInParts(store(), Table::kRows, "row", 100, &stops), left);
+  EXPECT_GE(stops, GetParam().make == MakeRocksHarness ? 100U : 0U);
   EXPECT_EQ(ReadInParts(store(), Table::kRows, "other ", 100), Rows());
+}
+
+// A store remembers the deleted keys that it has passed, and would not stop among them again.
+TEST_P(RowStoreContract, RemovalOfARangeDoesNotPassAllDeletedKeysBehindIt) {
+  constexpr SlotId kOwnSlot = 1;
+  Rows rows;
+  for (uint64_t i = 0; i < 30'000; ++i) rows.emplace_back(WithSlot(kOwnSlot, NumberedKey(i)), "value");
+  PutCommitted(rows);
+  for (const auto& [key, value] : rows) store().Delete(Table::kRows, key);
+  ASSERT_TRUE(store().Commit(Durability::kMemory).ok());
+  const auto on_removal = [](std::string_view, const StoredRow&) {
+    return Status::Invalid("no row is left");
+  };
+  EXPECT_TRUE(RemoveRange(kOwnSlot, {"row", {}, NumberedKey(10)}, &store(), on_removal).ok());
+  ASSERT_TRUE(store().Commit(Durability::kMemory).ok());
+  size_t stops = 0;
+  EXPECT_EQ(ReadInParts(store(), Table::kRows, WithSlot(kOwnSlot, "row"), 100, &stops), Rows());
+  EXPECT_GE(stops, GetParam().make == MakeRocksHarness ? 100U : 0U);
 }
 
 // Snapshots

@@ -57,8 +57,7 @@ bool RocksCursor::TryMove(std::string_view from, const Move& move) {
   move();
   if (HasMetGap()) {
     if (counts_ && TryStop(from)) return true;
-    // A guard vouches only for the way to a row, or to the end.
-    Open(std::exchange(counts_, true) || iterator_.is_guarded() ? kAllSkips : skips_max_);
+    Open(std::exchange(counts_, true) ? kAllSkips : skips_max_);
     return false;
   }
   const uint64_t skips = iterator_.hidden_rows() + (skipped ? skipped->Get() : 0);
@@ -71,7 +70,7 @@ bool RocksCursor::TryMove(std::string_view from, const Move& move) {
 // versions of one key.
 bool RocksCursor::TryStop(std::string_view from) {
   std::string reached = iterator_.KeyReached();
-  if (reached <= from || iterator_.is_guarded()) return false;
+  if (reached <= from) return false;
   deleted_ranges_->Note(table_, from, reached);
   stop_ = std::move(reached);
   at_end_ = true;

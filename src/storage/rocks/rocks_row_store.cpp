@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -145,17 +146,26 @@ Status RocksRowStore::GatherDeletedPrefix(Table table, std::string_view prefix, 
   // the beginning.
   const bool has_no_limit = end.empty() || table == Table::kSlots;
   gathered_.SetSavePoint();
-  RocksCursor cursor(instance_, table, prefix, prefix, nullptr, &deleted_ranges_, &scan_progress_);
-  const auto has_more = [&] { return cursor.Valid() && (end.empty() || cursor.key() < end); };
+  // A cursor without stops would pass all deleted keys that follow the range.
+  constexpr uint64_t kSkipsAtOnce = 4096;
+  std::optional<RocksCursor> cursor;
+  const auto open = [&](const std::string& from) {
+    cursor.emplace(instance_, table, prefix, from, nullptr, &deleted_ranges_, &scan_progress_, kSkipsAtOnce);
+  };
+  const auto has_more = [&] {
+    while (cursor->stop() && (end.empty() || *cursor->stop() < end)) open(std::string(*cursor->stop()));
+    return cursor->Valid() && (end.empty() || cursor->key() < end);
+  };
+  open(std::string(prefix));
   // Overlapping range deletions are slow in RocksDB, so each trim of a stream begins after the last one.
-  const std::string begin(has_more() ? cursor.key() : prefix);
-  for (size_t keys = 0, bytes = 0; has_more(); cursor.Next(), ++keys) {
+  const std::string begin(has_more() ? cursor->key() : prefix);
+  for (size_t keys = 0, bytes = 0; has_more(); cursor->Next(), ++keys) {
     if (!has_no_limit && (keys == keys_max || bytes > kSingleDeletionsBytesMax)) break;
-    bytes += cursor.value().size();
-    gathered_.Delete(family, ToSlice(cursor.key())).PermitUncheckedError();  // has no size limit
-    gathered_dead_.Add(table, cursor.key(), cursor.value().size());
+    bytes += cursor->value().size();
+    gathered_.Delete(family, ToSlice(cursor->key())).PermitUncheckedError();  // has no size limit
+    gathered_dead_.Add(table, cursor->key(), cursor->value().size());
   }
-  Status walked = cursor.status();
+  Status walked = cursor->status();
   if ((walked.ok() && !has_more()) || end.empty()) {
     gathered_.PopSavePoint().PermitUncheckedError();
     return walked;

@@ -1,8 +1,19 @@
 #include "storage/rocks/damage/guarded_iterator.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "orrery/base/marks.h"
+
 namespace orrery::storage {
+namespace {
+
+std::string LastKeyOf(rocksdb::Iterator* iterator) {
+  std::string key;
+  return iterator->GetProperty("rocksdb.iterator.internal-key", &key).ok() ? key : std::string();
+}
+
+}  // namespace
 
 GuardedIterator::GuardedIterator(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
                                  const rocksdb::ReadOptions& options, bool guarded, ScanProgress* progress,
@@ -29,9 +40,17 @@ void GuardedIterator::Next() {
   FollowWithGuard();
 }
 
-std::string GuardedIterator::KeyReached() const {
-  std::string key;
-  return iterator_->GetProperty("rocksdb.iterator.internal-key", &key).ok() ? key : std::string();
+// The guard vouches only for the way that it has come without an error.
+std::string GuardedIterator::KeyReached() {
+  constexpr size_t kHiddenRowsMax = 4096;
+  std::string reached = LastKeyOf(iterator_.get());
+  if (guard_ == nullptr || ORRERY_MUTATION("stops-ignore-the-guard")) return reached;
+  for (size_t rows = 0; rows < kHiddenRowsMax && guard_->Valid() && guard_->key().compare(reached) < 0;
+       ++rows)
+    guard_->Next();
+  if (guard_->Valid()) return std::min(reached, guard_->key().ToString());
+  if (guard_->status().IsIncomplete()) return std::min(reached, LastKeyOf(guard_.get()));
+  return guard_->status().ok() ? reached : std::string();
 }
 
 bool GuardedIterator::IsNear(const rocksdb::Slice& end, uint64_t rows_max) {

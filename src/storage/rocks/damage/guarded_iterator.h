@@ -40,8 +40,9 @@ class GuardedIterator {
   rocksdb::Slice value() const { return iterator_->value(); }
   rocksdb::Status status() const { return guard_status_.ok() ? iterator_->status() : guard_status_; }
 
-  /// After it has given up because of ReadOptions::max_skippable_internal_keys: how far it has come.
-  std::string KeyReached() const;
+  /// After it has given up because of ReadOptions::max_skippable_internal_keys: how far it has come, and the
+  /// guard too. Empty if that is unknown. The iterator is of no further use.
+  std::string KeyReached();
 
   bool is_guarded() const { return guard_ != nullptr; }
   /// The number of rows under range deletions that the last move has passed. RocksDB does not count them.
