@@ -124,6 +124,16 @@ TEST_F(BatchPipelineTest, ManyConfinedScriptsOfOneSlotAreGatheredInOrder) {
   EXPECT_TRUE(pipeline_->empty());
 }
 
+TEST_F(BatchPipelineTest, AClientThatIsGoneLeavesNoHoleInItsPipeline) {
+  for (const char* key : {"a", "{a}1", "b", "{a}2"}) Add({key}, /*is_confined=*/true);
+  pipeline_->Abandon();
+  for (int i = 0; i < 2; ++i) AnswerOldest(":1\r\n");
+  EXPECT_THAT(RunningKeys(), ElementsAre("{a}1"));
+  Answer(":1\r\n");
+  EXPECT_TRUE(started_.empty());
+  EXPECT_TRUE(pipeline_->empty());
+}
+
 TEST_F(BatchPipelineTest, APauseHoldsAWaitingConfinedScriptBack) {
   for (const char* key : {"a", "{a}1"}) Add({key}, /*is_confined=*/true);
   writes_are_paused_ = true;

@@ -12,7 +12,7 @@ namespace orrery::commands {
 namespace {
 
 // A long MULTI is sent in rounds, so that the loops can serve other clients in between.
-constexpr size_t kStatementsPerRound = 1024;
+constexpr size_t kRequestsPerRound = 1024;
 constexpr size_t kWordsPerRound = 8192;
 constexpr size_t kBytesPerRound = size_t{2} << 20;
 // A script that defers its calls keeps the loop from serving others.
@@ -89,7 +89,7 @@ void HeldBatch::Start() {
 
 bool HeldBatch::CheckWatchedKeys() {
   const std::vector<WatchedKey>& keys = job_->batch.watched;
-  for (const size_t end = std::min(next_watched_ + kStatementsPerRound, keys.size()); next_watched_ < end;) {
+  for (const size_t end = std::min(next_watched_ + kRequestsPerRound, keys.size()); next_watched_ < end;) {
     const WatchedKey& watched = keys[next_watched_++];
     ++unanswered_;
     attempt().Submit(
@@ -125,10 +125,14 @@ void HeldBatch::Continue() {
 // The end of the commands that can be sent together now.
 size_t HeldBatch::EndOfRound() const {
   size_t end = started();
-  for (size_t words = 0, bytes = 0; end < end_; ++end) {
-    if (end - started() == kStatementsPerRound || words >= kWordsPerRound || bytes >= kBytesPerRound) break;
+  for (size_t requests = 0, words = 0, bytes = 0; end < end_; ++end) {
+    if (requests >= kRequestsPerRound || words >= kWordsPerRound || bytes >= kBytesPerRound) break;
     const Statement& statement = job_->batch.statements[end];
-    if (statement.script || !TakesOneRound(*statement.spec, ViewsOf(statement.args))) break;
+    if (statement.script) break;
+    const auto args = ViewsOf(statement.args);
+    const bool is_split = !Dispatcher::SoleSlot(*statement.spec, args);
+    if (is_split && !SplitOperation::IsOneRoundInTransaction(*statement.spec, args)) break;
+    requests += is_split ? statement.args.size() : 1;  // at most
     words += statement.args.size();
     bytes += statement.args.bytes();
   }
@@ -249,7 +253,7 @@ void HeldBatch::OnScriptDone() {
 }
 
 bool HeldBatch::TryDeferCall(uint64_t begun_ms) {
-  if (deferred_.size() == kStatementsPerRound || !job_->defers_calls || !NeedsNoReply(*script_)) return false;
+  if (deferred_.size() == kRequestsPerRound || !job_->defers_calls || !NeedsNoReply(*script_)) return false;
   if (cluster().WallMs() - begun_ms > kDeferringMsMax) return false;
   NoteCallForMonitor();
   deferred_.push_back(
@@ -322,7 +326,7 @@ void HeldBatch::RunScriptCall() {
 }
 
 void HeldBatch::OnCallReply(std::string reply) {
-  if (deferred_in_flight_ < kStatementsPerRound) return ResumeScript(std::move(reply));
+  if (deferred_in_flight_ < kRequestsPerRound) return ResumeScript(std::move(reply));
   call_reply_ = std::move(reply);
   AfterDeferred([this] { ResumeScript(std::exchange(call_reply_, {})); });
 }

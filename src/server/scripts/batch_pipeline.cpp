@@ -61,13 +61,14 @@ void BatchPipeline::AddTransaction(std::vector<commands::Statement> statements, 
 
 void BatchPipeline::Enqueue(Member member, const Caller& caller) {
   if (queue_.empty()) caller_ = caller;
+  member.number = ++arrivals_;
   queue_.push_back(std::move(member));
   if (!is_running_) RunNext();
 }
 
 // The scripts at the front of the queue whose order matters only within each slot.
 size_t BatchPipeline::CountConfined() const {
-  if (singles_ > 0) return 0;
+  if (singles_ > 0 || is_abandoned_) return 0;
   const auto must_wait = [](const Member& member) { return !member.confined_to || !member.error.empty(); };
   return static_cast<size_t>(std::ranges::find_if(queue_, must_wait) - queue_.begin());
 }
@@ -79,20 +80,15 @@ bool BatchPipeline::IsBatchBetter(size_t confined) const {
   return of_first_slot * of_first_slot > confined + side_by_side_.size();
 }
 
-// Starts the first script of each free slot. Returns whether there was one.
-bool BatchPipeline::StartSideBySide(size_t confined) {
-  size_t skipped = 0;
-  for (size_t left = confined; left > 0; --left) {
-    const auto next = queue_.begin() + static_cast<ptrdiff_t>(skipped);
-    if (std::ranges::contains(side_by_side_, next->confined_to)) {
-      ++skipped;
-      continue;
-    }
-    Member script = std::move(*next);
-    queue_.erase(next);
-    RunBesideOthers(std::move(script));
-  }
-  return skipped < confined;
+// The first confined script whose slot is free, or the end of the queue if none should start.
+std::deque<BatchPipeline::Member>::iterator BatchPipeline::FindNextBesideOthers() {
+  const size_t confined = CountConfined();
+  if (confined == 0 || IsBatchBetter(confined)) return queue_.end();
+  const auto end = queue_.begin() + static_cast<ptrdiff_t>(confined);
+  const auto next = std::find_if(queue_.begin(), end, [this](const Member& script) {
+    return !std::ranges::contains(side_by_side_, script.confined_to);
+  });
+  return next != end ? next : queue_.end();
 }
 
 void BatchPipeline::GatherSlotOfFirst() {
@@ -101,7 +97,10 @@ void BatchPipeline::GatherSlotOfFirst() {
       [slot = queue_.front().confined_to](const Member& script) { return script.confined_to == slot; });
 }
 
-void BatchPipeline::RunBesideOthers(Member script) {
+void BatchPipeline::RunBesideOthers(const std::deque<Member>::iterator& next) {
+  Member script = std::move(*next);
+  queue_.erase(next);
+  last_started_ = std::max(last_started_, script.number);
   const SlotId slot = *script.confined_to;
   side_by_side_.push_back(slot);
   commands::Batch batch;
@@ -116,7 +115,7 @@ void BatchPipeline::RunBesideOthers(Member script) {
 }
 
 size_t BatchPipeline::GroupSize() const {
-  if (singles_ > 0 || queue_.size() == 1) return 1;
+  if (singles_ > 0 || is_abandoned_ || queue_.size() == 1) return 1;
   size_t bytes = commands::ArgumentBytes(queue_[0].statements);
   if (bytes > kGroupBytesMax) return 1;
   const Slots first = DeclaredSlots(queue_[0].statements);
@@ -150,14 +149,15 @@ void BatchPipeline::RunNext() {
   while (shared_ && !is_delayed_) AnswerFromSharedReply();
   if (is_delayed_) return;
   while (!queue_.empty()) {
-    if (is_abandoned_ || !queue_.front().error.empty()) {
+    const bool was_overtaken = queue_.front().number < last_started_;
+    if ((is_abandoned_ && !was_overtaken) || !queue_.front().error.empty()) {
       AnswerFirst(std::move(queue_.front().error));
       continue;
     }
-    const size_t confined = CountConfined();
-    if (confined == 0 || IsBatchBetter(confined)) break;
-    if (AwaitsPause(confined)) return;
-    if (!StartSideBySide(confined)) break;
+    const auto next = FindNextBesideOthers();
+    if (next == queue_.end()) break;
+    if (AwaitsPause(std::ranges::any_of(next->statements, CountsAsWrite))) return;
+    RunBesideOthers(next);
   }
   is_running_ = !queue_.empty() && side_by_side_.empty();
   if (is_running_) RunGroup();
@@ -165,14 +165,15 @@ void BatchPipeline::RunNext() {
 
 // The connection has checked each member when it arrived, but a pause may have begun since. A client with
 // unanswered commands stays in its list, and so does its pipeline.
-bool BatchPipeline::AwaitsPause(size_t count) {
-  return await_pause_(GroupMayWrite(count), [this] { ResumeAfterPause(); });
+bool BatchPipeline::AwaitsPause(bool may_write) {
+  return await_pause_(may_write, [this] { ResumeAfterPause(); });
 }
 
 void BatchPipeline::RunGroup() {
   GatherSlotOfFirst();
   const size_t count = GroupSize();
-  if (AwaitsPause(count)) return;
+  if (AwaitsPause(GroupMayWrite(count))) return;
+  last_started_ = std::max(last_started_, queue_[count - 1].number);
   commands::Batch batch;
   batch.is_exec = count > 1 || queue_.front().is_exec;
   batch.is_pipeline = count > 1 && !queue_.front().is_exec;  // which may end after any statement

@@ -51,7 +51,8 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   /// one waits. REQUIRES: the member is a transaction, and its `done` has been called.
   void Delay() { is_delayed_ = true; }
   void EndDelay(const std::function<void()>& answer);
-  /// The client is gone, so what has not started gets an empty reply instead.
+  /// The client is gone, so what has not started gets an empty reply instead, unless a later script has
+  /// overtaken it.
   void Abandon() { is_abandoned_ = !empty(); }
 
  private:
@@ -64,6 +65,7 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
     CommandRunner::Done done;
     bool is_exec = false;
     std::optional<SlotId> confined_to = {};
+    uint64_t number = 0;     ///< in the order of arrival
     std::string error = {};  ///< the reply, if it was killed with its group or refused after a pause
   };
 
@@ -79,15 +81,15 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   void Enqueue(Member member, const Caller& caller);
   size_t CountConfined() const;
   bool IsBatchBetter(size_t confined) const;
-  bool StartSideBySide(size_t confined);
-  void RunBesideOthers(Member script);
+  std::deque<Member>::iterator FindNextBesideOthers();
+  void RunBesideOthers(const std::deque<Member>::iterator& next);
   void GatherSlotOfFirst();
   size_t GroupSize() const;
   bool GroupMayWrite(size_t count) const;
   void ResumeAfterPause();
   void RunNext();
   void RunGroup();
-  bool AwaitsPause(size_t count);
+  bool AwaitsPause(bool may_write);
   void OnReply(size_t count, std::string reply);
   void AnswerFromSharedReply();
   void OnGroupFailed(size_t count, const std::string& error);
@@ -101,6 +103,8 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   std::vector<SlotId> side_by_side_;  ///< the slots of the confined scripts that are running
   std::deque<Member> queue_;          ///< all other kinds wait until those have ended
   size_t singles_ = 0;  ///< how many of the first members run one by one, because their group has failed
+  uint64_t arrivals_ = 0;
+  uint64_t last_started_ = 0;  ///< the greatest Member::number
   commands::BatchFailure failure_;
   std::optional<SharedReply> shared_;
   bool is_delayed_ = false;

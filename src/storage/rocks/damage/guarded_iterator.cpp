@@ -45,6 +45,8 @@ std::string GuardedIterator::KeyReached() {
   constexpr size_t kHiddenRowsMax = 4096;
   std::string reached = LastKeyOf(iterator_.get());
   if (guard_ == nullptr || ORRERY_MUTATION("stops-ignore-the-guard")) return reached;
+  // If the iterator has found the end, only the guard has given up.
+  if (!iterator_->Valid() && iterator_->status().ok()) return LastKeyOf(guard_.get());
   for (size_t rows = 0; rows < kHiddenRowsMax && guard_->Valid() && guard_->key().compare(reached) < 0;
        ++rows)
     guard_->Next();
