@@ -134,6 +134,14 @@ TEST_F(BatchPipelineTest, AClientThatIsGoneLeavesNoHoleInItsPipeline) {
   EXPECT_TRUE(pipeline_->empty());
 }
 
+TEST_F(BatchPipelineTest, MembersOfAClosedClientThatTheirBatchHasLeftOutDoNotStart) {
+  StartGroupOfThree();
+  pipeline_->Abandon();
+  EXPECT_EQ(Answer("*1\r\n:1\r\n"), 3u);
+  EXPECT_THAT(replies_, ElementsAre(":1\r\n", "", ""));
+  EXPECT_TRUE(started_.empty());
+}
+
 TEST_F(BatchPipelineTest, APauseHoldsAWaitingConfinedScriptBack) {
   for (const char* key : {"a", "{a}1"}) Add({key}, /*is_confined=*/true);
   writes_are_paused_ = true;

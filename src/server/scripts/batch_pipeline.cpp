@@ -97,10 +97,17 @@ void BatchPipeline::GatherSlotOfFirst() {
       [slot = queue_.front().confined_to](const Member& script) { return script.confined_to == slot; });
 }
 
+// The member with this number starts, while those from first_waiting on stay in the queue.
+void BatchPipeline::NoteOvertaken(uint64_t number, size_t first_waiting) {
+  for (const Member& waiting : queue_ | std::views::drop(first_waiting)) {
+    if (waiting.number < number) last_overtaken_ = std::max(last_overtaken_, waiting.number);
+  }
+}
+
 void BatchPipeline::RunBesideOthers(const std::deque<Member>::iterator& next) {
   Member script = std::move(*next);
   queue_.erase(next);
-  last_started_ = std::max(last_started_, script.number);
+  NoteOvertaken(script.number, 0);
   const SlotId slot = *script.confined_to;
   side_by_side_.push_back(slot);
   commands::Batch batch;
@@ -149,8 +156,7 @@ void BatchPipeline::RunNext() {
   while (shared_ && !is_delayed_) AnswerFromSharedReply();
   if (is_delayed_) return;
   while (!queue_.empty()) {
-    const bool was_overtaken = queue_.front().number < last_started_;
-    if ((is_abandoned_ && !was_overtaken) || !queue_.front().error.empty()) {
+    if ((is_abandoned_ && queue_.front().number > last_overtaken_) || !queue_.front().error.empty()) {
       AnswerFirst(std::move(queue_.front().error));
       continue;
     }
@@ -173,7 +179,7 @@ void BatchPipeline::RunGroup() {
   GatherSlotOfFirst();
   const size_t count = GroupSize();
   if (AwaitsPause(GroupMayWrite(count))) return;
-  last_started_ = std::max(last_started_, queue_[count - 1].number);
+  NoteOvertaken(queue_[count - 1].number, count);
   commands::Batch batch;
   batch.is_exec = count > 1 || queue_.front().is_exec;
   batch.is_pipeline = count > 1 && !queue_.front().is_exec;  // which may end after any statement

@@ -82,6 +82,7 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   size_t CountConfined() const;
   bool IsBatchBetter(size_t confined) const;
   std::deque<Member>::iterator FindNextBesideOthers();
+  void NoteOvertaken(uint64_t number, size_t first_waiting);
   void RunBesideOthers(const std::deque<Member>::iterator& next);
   void GatherSlotOfFirst();
   size_t GroupSize() const;
@@ -104,7 +105,7 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   std::deque<Member> queue_;          ///< all other kinds wait until those have ended
   size_t singles_ = 0;  ///< how many of the first members run one by one, because their group has failed
   uint64_t arrivals_ = 0;
-  uint64_t last_started_ = 0;  ///< the greatest Member::number
+  uint64_t last_overtaken_ = 0;  ///< a Member::number
   commands::BatchFailure failure_;
   std::optional<SharedReply> shared_;
   bool is_delayed_ = false;
