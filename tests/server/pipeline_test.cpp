@@ -304,6 +304,37 @@ TEST(PipelineOrderTest, TheSettingAlsoOrdersConfinedScripts) {
   }
 }
 
+TEST(PipelineOrderTest, OnlyTheMessageWaitsForEarlierCommands) {
+  EXPECT_EQ(StartedAtOnce("additions", {"set a 1", "publish news a", "set b 1", "publish news b", "get c"}),
+            3U);
+  EXPECT_EQ(StartedAtOnce("writes", {"set a 1", "publish news a", "set a 2"}), 1U);
+}
+
+TEST(PipelineOrderTest, MessagesFollowTheirWritesInOrderEvenIfTheClientIsGone) {
+  for (const bool is_killed : {false, true}) {
+    TestServer server("", 1);
+    server.Hold("set");
+    TestClient client(server.port()), listener(server.port()), other(server.port());
+    listener.Ask("subscribe news");
+    const std::string id = client.Ask("client id");
+    std::string bytes;
+    for (const char* command : {"set a 1", "publish news a", "set b 1", "publish news b", "publish news c"})
+      bytes += TestClient::Encode(command);
+    client.Send(bytes);
+    ASSERT_TRUE(TestServer::Until([&] { return server.Started() == 2; }));
+    if (is_killed) other.Ask("client kill id " + id);
+    const auto end_write = [&](size_t held) {
+      server.threads[0]->Call([&] { std::exchange(server.runners[0]->held_tasks[held], [] {})(); });
+    };
+    end_write(1);
+    other.Ask("publish news first");
+    end_write(0);
+    for (const std::string message : {"first", "a", "b", "c"})
+      EXPECT_EQ(listener.Reply(), "[message news " + message + "]") << is_killed;
+    server.Release();
+  }
+}
+
 TEST(PipelineOrderTest, SubscribeWaitsForEarlierWrites) {
   TestServer server("", 1);
   server.Hold("set");

@@ -83,6 +83,11 @@ struct WatchedKey {
 /// The PUBLISH and SPUBLISH calls of scripts, in order, by the index of their statement.
 using ScriptMessages = std::multimap<size_t, replication::Arguments>;
 
+/// Whether the command is PUBLISH or SPUBLISH.
+inline bool Publishes(const CommandSpec& spec) {
+  return (spec.flags & kPubsub) != 0 && (spec.flags & kMayReplicate) != 0;
+}
+
 /// Bounds how long scripts of a pipeline keep their slots, and how old their shared instant gets.
 inline constexpr uint64_t kPipelineMsMax = 25;
 

@@ -22,11 +22,6 @@ constexpr uint64_t ExcusedPartOf(uint64_t waited) {
 /// The position of the first key among the arguments of EVAL or FCALL.
 inline constexpr size_t kFirstScriptKey = 3;
 
-/// Whether the command is PUBLISH or SPUBLISH.
-inline bool Publishes(const CommandSpec& spec) {
-  return (spec.flags & kPubsub) != 0 && (spec.flags & kMayReplicate) != 0;
-}
-
 /// Roughly the memory that one of ScriptMessages takes.
 inline size_t BytesOfMessage(const replication::Arguments& message) {
   constexpr size_t kBytesBesidesText = 128;

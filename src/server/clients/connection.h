@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -79,6 +80,9 @@ class ClientConnection final : public runtime::StreamHandler {
   /// Reserves the place for the reply to a command whose handler answers later. Returns the number for
   /// Answer. runs_alone: the next command waits for that reply, whatever the host says.
   uint64_t Defer(const ClientCommand& command, bool silent, bool runs_alone);
+  /// Calls `run` once all commands before the latest one have ended, even if the connection is closed by
+  /// then. REQUIRES: the latest command is deferred, and an earlier one is in flight.
+  void AfterEarlierCommands(std::function<void()> run);
   /// Returns the handle through which CLIENT UNBLOCK or a disconnect ends the current command's wait.
   const std::shared_ptr<commands::BlockedCall>& MakeBlockedCall();
   /// Answers a deferred command. May be called at any later time, even after the connection is closed.
@@ -158,6 +162,11 @@ class ClientConnection final : public runtime::StreamHandler {
 
  private:
   enum class Turn : uint8_t { kNone, kAwaited, kCome };
+  /// See AfterEarlierCommands.
+  struct Follower {
+    uint64_t number = 0;  ///< of its reply
+    std::function<void()> run;
+  };
   /// How long the commands of a client that has left may wait. It may be repeating them elsewhere.
   static constexpr uint64_t kEndedWaitUsMax = 1'000'000;
 
@@ -217,6 +226,8 @@ class ClientConnection final : public runtime::StreamHandler {
   // connection_replies.cpp: from replies to bytes.
   uint64_t AddPlace(const ClientCommand& command, bool silent);
   void ReplyNow(std::string_view reply, bool silent);
+  void EndCommand(uint64_t number, std::string&& reply);
+  void RunFollowers();
   void SendReady();
   void AwaitMoreReplies();
   void Send(std::string&& reply);
@@ -250,6 +261,7 @@ class ClientConnection final : public runtime::StreamHandler {
   ReplyQueue replies_;
   ReplyWindow window_;
   AdditionOrder order_;
+  std::list<Follower> followers_;
   ReplyGuess reply_guess_;
   OutputThrottle throttle_;
   OutputLimitWatch output_limit_;
@@ -269,6 +281,7 @@ class ClientConnection final : public runtime::StreamHandler {
   Turn turn_ = Turn::kNone;
   bool awaits_certificate_ = false;  ///< until the first bytes after the handshake
   bool processing_ = false;
+  bool runs_followers_ = false;
   bool stalled_ = false;  ///< commands may be waiting in the input
   bool counts_as_blocked_ = false;
   bool reading_ = true;

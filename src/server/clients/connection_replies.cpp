@@ -51,6 +51,22 @@ void ClientConnection::ReplyNow(std::string_view reply, bool silent) {
 }
 
 void ClientConnection::Answer(uint64_t number, std::string&& reply) {
+  EndCommand(number, std::move(reply));
+  if (!followers_.empty()) RunFollowers();
+}
+
+void ClientConnection::AfterEarlierCommands(std::function<void()> run) {
+  followers_.push_back({replies_.last_number(), std::move(run)});
+}
+
+void ClientConnection::RunFollowers() {
+  if (std::exchange(runs_followers_, true)) return;
+  for (; !followers_.empty() && replies_.AreDoneBefore(followers_.front().number); followers_.pop_front())
+    followers_.front().run();
+  runs_followers_ = false;
+}
+
+void ClientConnection::EndCommand(uint64_t number, std::string&& reply) {
   ReplyQueue::Place& place = replies_.At(number);
   ORRERY_CHECK(!place.done);
   place.done = true;

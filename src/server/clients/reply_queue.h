@@ -53,7 +53,13 @@ class ReplyQueue {
   }
   Place& Front() { return At(first_); }
   bool IsFront(uint64_t number) const { return number == first_; }
-  Place& Back() { return At(first_ + size_ - 1); }
+  uint64_t last_number() const { return first_ + size_ - 1; }
+  Place& Back() { return At(last_number()); }
+  bool AreDoneBefore(uint64_t number) {
+    done_to_ = std::max(done_to_, first_);
+    while (done_to_ < number && At(done_to_).done) ++done_to_;
+    return done_to_ >= number;
+  }
   /// Replies that wait for an earlier one.
   size_t ReadyCount() const {
     size_t ready = 0;
@@ -93,7 +99,8 @@ class ReplyQueue {
   std::vector<Place> ring_;  ///< the size is a power of two
   uint64_t first_ = 0;
   size_t size_ = 0;
-  uint64_t kept_ = 0;  ///< places before this number borrow nothing
+  uint64_t done_to_ = 0;  ///< places before this number are done
+  uint64_t kept_ = 0;     ///< places before this number borrow nothing
 };
 
 }  // namespace orrery::server

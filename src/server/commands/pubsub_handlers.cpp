@@ -23,11 +23,27 @@ void Unsubscribe(ServerCall& call) {
   ChangeSubscriptions(call, kKind, /*subscribes=*/false);
 }
 
+// A message must not overtake the write that it announces. But later commands may overtake the message: they
+// could not tell that from a slow delivery.
+void PublishAfterEarlierCommands(ServerCall& call, TopicKind kind, messaging::Scope counted) {
+  ReplyTicket ticket = call.DeferToPipeline();
+  call.client().AfterEarlierCommands([&worker = call.worker, kind, counted, ticket = std::move(ticket),
+                                      args = replication::Arguments(call.args, call.shared_args())] {
+    std::string reply;
+    resp::ReplyWriter(&reply).Integer(
+        static_cast<int64_t>(worker.bus().Publish(kind, args[1], args[2], counted)));
+    worker.bus().is_congested() ? AnswerAfterSync(worker, ticket, std::move(reply))
+                                : ticket.Answer(std::move(reply));
+  });
+}
+
 template <TopicKind kKind>
 void PublishMessage(ServerCall& call) {
   if (!MayUseBus(call)) return;
   messaging::Bus& bus = call.worker.bus();
   const messaging::Scope counted = ReceiversSeenBy(call.session().face, kKind);
+  if (!call.is_nested() && call.client().in_flight() > 0)
+    return PublishAfterEarlierCommands(call, kKind, counted);
   // A client that publishes to itself gets the reply first, so the reply needs its place beforehand.
   std::optional<ReplyTicket> ticket;
   if (call.session().subscriptions.is_subscriber()) ticket = call.Defer();
@@ -77,7 +93,6 @@ void Monitor(ServerCall& call) {
 }  // namespace
 
 std::span<const ServerCommand> PubsubHandlers() {
-  // PUBLISH runs alone, so that a message never overtakes the write that it announces.
   static constexpr ServerCommand kCommands[] = {
       {"subscribe", Subscribe<TopicKind::kChannel>},
       {"psubscribe", Subscribe<TopicKind::kPattern>},

@@ -87,9 +87,14 @@ bool MayJoinBatches(const Candidate& c) {
   return c.entry.script != ScriptKind::kNone || c.is_queued() || c.entry.Is(Role::kMulti);
 }
 
+bool WaitsByItself(const Candidate& c) {
+  return commands::Publishes(*c.entry.spec) && !OrdersAllWrites(c.worker.config().ordered_pipelines);
+}
+
 CheckResult AwaitEarlierCommands(const Candidate& c) {
   if (c.session.batches != nullptr && !c.session.batches->empty()) return WaitIf(!MayJoinBatches(c));
-  return WaitIf(c.client.has_pending_replies() && c.client.RunsAlone(c.entry, c.args) && !c.is_queued());
+  return WaitIf(c.client.has_pending_replies() && c.client.RunsAlone(c.entry, c.args) && !c.is_queued() &&
+                !WaitsByItself(c));
 }
 
 [[gnu::noinline]] CheckResult JoinRunningCommands(const Candidate& c, OrderedPipelines setting) {

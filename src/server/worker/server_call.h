@@ -38,8 +38,8 @@ struct ServerCall {
   ReplyTicket Defer();
   /// The same, but the client's next command waits for the reply.
   ReplyTicket DeferAlone() { return is_nested() ? Defer() : DeferAtConnection(/*runs_alone=*/true); }
-  /// The same for a command that joins the client's BatchPipeline. The next command need not wait for its
-  /// reply. REQUIRES: !is_nested().
+  /// The same, but the next command need not wait for the reply, even if this one runs alone otherwise.
+  /// REQUIRES: !is_nested().
   ReplyTicket DeferToPipeline() { return DeferAtConnection(/*runs_alone=*/false); }
   /// Call this after Defer. Returns the handle through which CLIENT UNBLOCK or a disconnect ends the wait.
   /// REQUIRES: !is_nested().
