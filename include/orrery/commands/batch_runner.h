@@ -27,6 +27,8 @@ struct RunningScript {
   std::function<void()> recall = nullptr;
 };
 
+struct HeldJob;
+
 /// Runs batches for the clients of one loop. If the keys seem to be in one slot, it sends the whole batch to
 /// that slot's coordinator (RunSlotBatch). Otherwise, or if a script turns out to need more, the batch runs
 /// here, as a transaction that holds its slots.
@@ -58,9 +60,11 @@ class BatchRunner {
   void ForgetAway(Away away);
   void RunInSlot(const SessionOptions& session, SlotId slot, size_t source_bytes_max, Batch batch, Away away,
                  Dispatcher::Done done);
-  /// sole_slot: if given, the batch goes there after all if it fails only because of the hold.
+  /// sole_slot: see HeldJob.
   void RunWithHolds(const SessionOptions& session, Batch batch, Away away, Dispatcher::Done done,
                     std::optional<SlotId> sole_slot = {});
+  void RunJob(const std::shared_ptr<HeldJob>& job, Away away, Dispatcher::Done done);
+  void RunJobUnlessChanged(const std::shared_ptr<HeldJob>& job, Away away, Dispatcher::Done done);
 
   DispatchEnvironment& environment_;
   const ScriptHost& host_;

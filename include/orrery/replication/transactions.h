@@ -3,6 +3,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "orrery/base/inlined_vector.h"
@@ -57,8 +58,8 @@ class TransactionBody {
 };
 
 /// The slots that a transaction declares. A short one may share its attempts with those of other clients that
-/// need one of them. Its body must then not mind that the attempt has changed keys before, and has the
-/// instant of the others.
+/// need one of them. Its body must then not mind that the attempt has changed keys before, except in the
+/// `watched` slots. It has the instant of the others.
 struct Grouping {
   static constexpr size_t kUsualSlots = 12;
   /// The slots of further keys may be left out.
@@ -70,6 +71,7 @@ struct Grouping {
     kAlone,     ///< never shares
     kReads,     ///< writes nothing, and so cannot get the Outcome::kUnknown of a writer
     kOneRound,  ///< submits all its requests at the start
+    kWatching,  ///< the same, and has `watched` slots
     kRounds,    ///< waits for replies before it submits the last ones
     kMove,      ///< the same, and its only declared slot should become the anchor
     kGuessing,  ///< the same as kRounds, and TakesGuesses
@@ -77,7 +79,13 @@ struct Grouping {
 
   Slots slots = {};
   Kind kind = Kind::kAlone;
+  /// Those of the slots in which it checks that keys have not changed.
+  std::vector<SlotId> watched = {};
+  /// Whether it may end with the reply kLostConflict, instead of waiting for the slot and starting again.
+  bool ends_at_conflict = false;
 };
+
+inline constexpr std::string_view kLostConflict = "conflict";
 
 /// Runs the transactions of one loop's clients.
 class Transactions {

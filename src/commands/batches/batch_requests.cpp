@@ -79,6 +79,10 @@ replication::Request WatchCheckRequest(const SessionOptions& session, const Watc
   return request;
 }
 
+bool ShowsChange(std::string_view reply, const WatchedKey& watched) {
+  return HashOfVersion(reply) != HashOfVersion(watched.version);
+}
+
 replication::Request BatchRequest(const SessionOptions& session, SlotId slot, const Batch& batch,
                                   size_t source_bytes_max) {
   constexpr size_t kUsualBytes = 512;

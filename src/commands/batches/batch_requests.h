@@ -18,8 +18,9 @@ inline constexpr std::string_view kSourceNeeded = "source needed";
 inline constexpr std::string_view kOutOfTime = "busy";
 
 replication::Request WatchRequest(const SessionOptions& session, uint8_t db, std::string_view key);
-/// The key is unchanged if the reply has the same HashOfVersion.
 replication::Request WatchCheckRequest(const SessionOptions& session, const WatchedKey& watched);
+/// reply: to that request.
+bool ShowsChange(std::string_view reply, const WatchedKey& watched);
 /// Leaves out the sources that are longer than source_bytes_max.
 replication::Request BatchRequest(const SessionOptions& session, SlotId slot, const Batch& batch,
                                   size_t source_bytes_max = SIZE_MAX);

@@ -165,18 +165,23 @@ void BatchRunner::RememberWideScripts(const Batch& batch) {
 
 void BatchRunner::RunWithHolds(const SessionOptions& session, Batch batch, Away away, Dispatcher::Done done,
                                std::optional<SlotId> sole_slot) {
-  const auto job =
-      std::make_shared<HeldBatch::Job>(HeldBatch::Job{session, std::move(batch), &host_, &running_scripts_});
+  const auto job = std::make_shared<HeldJob>(HeldJob{session, std::move(batch), &host_, &running_scripts_});
   if (away != running_scripts_.end()) job->away = &*away;
+  job->sole_slot = sole_slot;
+  RunJob(job, away, std::move(done));
+}
+
+void BatchRunner::RunJob(const std::shared_ptr<HeldJob>& job, Away away, Dispatcher::Done done) {
   environment_.transactions->Run(
-      session, [shared = job.get()] { return shared->Grouping(); },
+      job->session, [shared = job.get()] { return shared->Grouping(); },
       [this, job](replication::Attempt* attempt) {
         return std::make_shared<HeldBatch>(&environment_, attempt, job);
       },
-      [this, job, away, sole_slot, done = std::move(done)](replication::Response response) {
-        if (sole_slot && MayWorkWithoutAHold(response)) {
+      [this, job, away, done = std::move(done)](replication::Response response) {
+        if (response.reply == replication::kLostConflict) return RunJobUnlessChanged(job, away, done);
+        if (job->sole_slot && MayWorkWithoutAHold(response)) {
           // `away` points into the job.
-          return RunInSlot(job->session, *sole_slot, SIZE_MAX, job->batch, away,
+          return RunInSlot(job->session, *job->sole_slot, SIZE_MAX, job->batch, away,
                            [job, done](std::string reply) { done(std::move(reply)); });
         }
         ForgetAway(away);
@@ -185,6 +190,32 @@ void BatchRunner::RunWithHolds(const SessionOptions& session, Batch batch, Away 
         job->PublishIfCommitted(reply);
         done(std::move(reply));
       });
+}
+
+// The winner has probably changed a watched key. Checks without a hold wait for it, and then run all at once.
+// With a hold, each loser would need a turn of its own to find that out.
+void BatchRunner::RunJobUnlessChanged(const std::shared_ptr<HeldJob>& job, Away away, Dispatcher::Done done) {
+  struct Checks {
+    Dispatcher::Done done;
+    size_t unanswered = 0;
+    bool has_found_change = false;
+  };
+  ++job->lost_conflicts;
+  const auto checks = std::make_shared<Checks>(std::move(done), job->batch.watched.size());
+  for (const WatchedKey& watched : job->batch.watched) {
+    environment_.router.Submit(WatchCheckRequest(job->session, watched),
+                               [this, job, away, checks, &watched](replication::Response response) {
+                                 const std::string reply = TakeReply(std::move(response));
+                                 if (!IsError(reply) && ShowsChange(reply, watched))
+                                   checks->has_found_change = true;
+                                 if (--checks->unanswered > 0) return;
+                                 if (!checks->has_found_change)
+                                   return RunJob(job, away, std::move(checks->done));
+                                 ORRERY_MARK("watcher fails without a hold");
+                                 ForgetAway(away);
+                                 checks->done(job->ReplyAfterChange());
+                               });
+  }
 }
 
 }  // namespace orrery::commands

@@ -5,7 +5,6 @@
 
 #include "commands/across_slots/split_operation.h"
 #include "commands/batches/batch_requests.h"
-#include "commands/batches/key_version.h"
 #include "orrery/base/marks.h"
 
 namespace orrery::commands {
@@ -36,23 +35,28 @@ bool NeedsNoReply(const ScriptSession& script) {
 
 }  // namespace
 
-void HeldBatch::Job::PublishIfCommitted(std::string_view reply) {
+void HeldJob::PublishIfCommitted(std::string_view reply) {
   if (reply == reply_on_commit) PublishMessages(*host, batch, std::move(messages));
 }
 
-void HeldBatch::Job::ShowCalls() {
+std::string HeldJob::ReplyAfterChange() const {
+  std::string null;
+  resp::ReplyWriter(&null, static_cast<resp::Protocol>(session.resp)).NullArray();
+  return null;
+}
+
+void HeldJob::ShowCalls() {
   unshown_bytes = 0;
   for (const Statement& call : std::exchange(unshown_calls, {}))
     host->monitor(*call.spec, call.db, ViewsOf(call.args));
 }
 
-// WATCH cannot judge a key that the attempt has changed.
-replication::Grouping HeldBatch::Job::Grouping() const {
+replication::Grouping HeldJob::Grouping() const {
   using enum replication::Grouping::Kind;
   const bool may_write = batch.MayWrite();
   replication::Grouping grouping{.kind = has_script() ? kGuessing : kOneRound};
   if (!may_write) grouping.kind = kReads;
-  bool may_share = batch.watched.empty() && !batch.started_ms;
+  bool may_share = !batch.started_ms;
   size_t words = 0, bytes = 0;
   for (const Statement& statement : batch.statements) {
     words += statement.args.size();
@@ -74,7 +78,22 @@ replication::Grouping HeldBatch::Job::Grouping() const {
     }
   }
   if (!may_share) grouping.kind = kAlone;
+  if (!batch.watched.empty()) AddWatches(&grouping);
   return grouping;
+}
+
+void HeldJob::AddWatches(replication::Grouping* grouping) const {
+  using enum replication::Grouping::Kind;
+  constexpr size_t kFewKeys = 16;
+  constexpr int kLostConflictsMax = 4;  // then it keeps its age, so that it must win in the end
+  const bool are_few = batch.watched.size() <= kFewKeys;
+  const bool may_share = are_few && grouping->kind == kOneRound && !ORRERY_MUTATION("watchers-run-alone");
+  grouping->kind = may_share ? kWatching : kAlone;
+  grouping->ends_at_conflict =
+      are_few && lost_conflicts < kLostConflictsMax && !ORRERY_MUTATION("stale-watchers-take-turns");
+  if (!may_share) return;
+  for (const WatchedKey& watched : batch.watched) grouping->watched.push_back(SlotOf(watched.key));
+  grouping->slots.insert(grouping->slots.end(), grouping->watched.begin(), grouping->watched.end());
 }
 
 void HeldBatch::Start() {
@@ -94,12 +113,7 @@ bool HeldBatch::CheckWatchedKeys() {
     ++unanswered_;
     attempt().Submit(
         WatchCheckRequest(job_->session, watched), [this, &watched](const replication::Response& response) {
-          if (HashOfVersion(response.reply) != HashOfVersion(watched.version)) {
-            std::string null;
-            resp::ReplyWriter(&null, static_cast<resp::Protocol>(job_->session.resp)).NullArray();
-            return attempt().Abort(std::move(null));
-          }
-          CountAnswer();
+          ShowsChange(response.reply, watched) ? attempt().Abort(job_->ReplyAfterChange()) : CountAnswer();
         });
   }
   return next_watched_ == keys.size();
@@ -131,7 +145,7 @@ size_t HeldBatch::EndOfRound() const {
     if (statement.script) break;
     const auto args = ViewsOf(statement.args);
     const bool is_split = !Dispatcher::SoleSlot(*statement.spec, args);
-    if (is_split && !SplitOperation::IsOneRoundInTransaction(*statement.spec, args)) break;
+    if (is_split && !TakesOneRound(*statement.spec, args)) break;
     requests += is_split ? statement.args.size() : 1;  // at most
     words += statement.args.size();
     bytes += statement.args.bytes();

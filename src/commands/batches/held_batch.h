@@ -13,6 +13,34 @@
 
 namespace orrery::commands {
 
+/// What all attempts of a HeldBatch share.
+struct HeldJob {
+  SessionOptions session;
+  Batch batch;
+  const ScriptHost* host = nullptr;
+  std::list<RunningScript>* running_scripts = nullptr;
+  RunningScript* away = nullptr;  ///< the entry for the whole batch, if it has a script
+  /// What the scripts of the latest attempt have published, and the reply if that attempt commits.
+  ScriptMessages messages = {};
+  std::string reply_on_commit = {};
+  /// The calls of the latest attempt that MONITOR has not shown yet. They may follow a wrong guess.
+  std::vector<Statement> unshown_calls = {};
+  size_t unshown_bytes = 0;
+  bool defers_calls = true;
+  /// If given, the batch goes there after all if it fails only because of the hold.
+  std::optional<SlotId> sole_slot = {};
+  int lost_conflicts = 0;
+
+  bool has_script() const { return away != nullptr; }
+  replication::Grouping Grouping() const;
+  void AddWatches(replication::Grouping* grouping) const;
+  /// The reply of an EXEC whose watched key has changed.
+  std::string ReplyAfterChange() const;
+  /// Sends the messages, unless the final reply shows that the batch has failed.
+  void PublishIfCommitted(std::string_view reply);
+  void ShowCalls();
+};
+
 /// One attempt to run a batch at the entry node, holding each slot that it uses. Single-slot commands are
 /// sent together, since each slot keeps their order. A script or any other command runs alone.
 ///
@@ -20,29 +48,7 @@ namespace orrery::commands {
 /// waits, pauses or ends. If one fails, the batch starts again, and then defers nothing.
 class HeldBatch final : public TransactionScope {
  public:
-  /// What all attempts share.
-  struct Job {
-    SessionOptions session;
-    Batch batch;
-    const ScriptHost* host = nullptr;
-    std::list<RunningScript>* running_scripts = nullptr;
-    RunningScript* away = nullptr;  ///< the entry for the whole batch, if it has a script
-    /// What the scripts of the latest attempt have published, and the reply if that attempt commits.
-    ScriptMessages messages = {};
-    std::string reply_on_commit = {};
-    /// The calls of the latest attempt that MONITOR has not shown yet. They may follow a wrong guess.
-    std::vector<Statement> unshown_calls = {};
-    size_t unshown_bytes = 0;
-    bool defers_calls = true;
-
-    bool has_script() const { return away != nullptr; }
-    replication::Grouping Grouping() const;
-    /// Sends the messages, unless the final reply shows that the batch has failed.
-    void PublishIfCommitted(std::string_view reply);
-    void ShowCalls();
-  };
-
-  HeldBatch(DispatchEnvironment* outside, replication::Attempt* own_attempt, std::shared_ptr<Job> job)
+  HeldBatch(DispatchEnvironment* outside, replication::Attempt* own_attempt, std::shared_ptr<HeldJob> job)
       : TransactionScope(outside, own_attempt), job_(std::move(job)), end_(job_->batch.statements.size()) {
     replies_.reserve(end_);
   }
@@ -85,7 +91,7 @@ class HeldBatch final : public TransactionScope {
   void ForgetScript();
   bool RunsFunction() const { return !running_->statement->script->function.empty(); }
 
-  std::shared_ptr<Job> job_;
+  std::shared_ptr<HeldJob> job_;
   size_t end_;                                              ///< of the statements that are to run
   runtime::LazilyFreed<std::vector<std::string>> replies_;  ///< one for each statement that has started
   std::optional<ReplyJoiner> joiner_;                       ///< once all replies have come

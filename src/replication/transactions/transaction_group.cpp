@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <ranges>
 
 #include "orrery/base/marks.h"
 #include "replication/protocol/step.h"
@@ -57,7 +58,10 @@ class TransactionGroup::Body final : public TransactionBody {
     has_ended_ = true;
     attempt_.Abort({});
   }
-  bool TakesGuesses() const override { return kind() == Grouping::Kind::kGuessing; }
+  bool TakesGuesses() const override {
+    return kind() == Grouping::Kind::kGuessing ||
+           (kind() == Grouping::Kind::kMove && !ORRERY_MUTATION("moves-of-a-group-take-no-guesses"));
+  }
   // Unlike an abort, this does not wait for the proof of guesses.
   void Restart() {
     if (std::exchange(has_ended_, true) && ORRERY_MUTATION("groups-wait-for-proof")) return;
@@ -70,6 +74,7 @@ class TransactionGroup::Body final : public TransactionBody {
   Grouping::Kind kind() const { return group_->members_.front().grouping.kind; }
   /// Once false, it stays so.
   bool TakesAnotherMember();
+  bool NextWatchesAUsedSlot() const;
   bool MayStartAnotherMember() const;
   void Continue();
 
@@ -85,9 +90,20 @@ class TransactionGroup::Body final : public TransactionBody {
 };
 
 bool TransactionGroup::Body::TakesAnotherMember() {
-  is_full_ = is_full_ || members_.size() == group_->members_.size() || bytes_ >= kGroupBytesMax ||
-             group_->clock_.MonotonicUs() >= started_us_ + kGroupUsMax;
+  is_full_ =
+      is_full_ || bytes_ >= kGroupBytesMax || group_->clock_.MonotonicUs() >= started_us_ + kGroupUsMax ||
+      (members_.size() == group_->members_.size() && !group_->TakeLatecomer()) || NextWatchesAUsedSlot();
   return !is_full_;
+}
+
+// A key that the attempt has changed has no version yet.
+bool TransactionGroup::Body::NextWatchesAUsedSlot() const {
+  const std::vector<SlotId>& watched = group_->members_[members_.size()].grouping.watched;
+  if (watched.empty() || ORRERY_MUTATION("members-watch-what-their-group-has-changed")) return false;
+  return std::ranges::any_of(
+      group_->members_ | std::views::take(members_.size()), [&](const WaitingTransaction& earlier) {
+        return std::ranges::find_first_of(earlier.grouping.slots, watched) != earlier.grouping.slots.end();
+      });
 }
 
 // Only the replies show what a reader costs. So readers start in growing waves.
@@ -120,7 +136,7 @@ void TransactionGroup::MemberAttempt::Route(PendingPtr command) {
 // A script may ask for the ChangedSlots, which are known only after the replies.
 void TransactionGroup::MemberAttempt::SubmitLast(const std::function<void()>& submit) {
   group_.TakesAnotherMember() ? submit() : group_.attempt_.SubmitLast(submit);
-  has_submitted_all_ = !group_.TakesGuesses();
+  has_submitted_all_ = group_.kind() != Grouping::Kind::kGuessing;
   group_.Continue();
 }
 
@@ -155,7 +171,18 @@ uint64_t TransactionGroup::MemberAttempt::instant_ms() const {
 
 // ---- the group ----
 
+// Under contention, a group waits much longer for its slots than it holds them.
+bool TransactionGroup::TakeLatecomer() {
+  if (latecomers_ == nullptr || latecomers_->empty() || members_.size() == kMembersMax) return false;
+  if (ORRERY_MUTATION("groups-take-no-latecomers")) return false;
+  ORRERY_MARK("group takes a latecomer");
+  members_.push_back(std::move(latecomers_->front()));
+  latecomers_->pop_front();
+  return true;
+}
+
 std::shared_ptr<TransactionBody> TransactionGroup::MakeBody(Attempt* attempt) {
+  if (members_.size() == 1 && !TakeLatecomer()) return members_.front().make_body(attempt);
   replies_.clear();
   auto body = std::make_shared<Body>(shared_from_this(), attempt);
   body_ = body;
@@ -163,12 +190,18 @@ std::shared_ptr<TransactionBody> TransactionGroup::MakeBody(Attempt* attempt) {
 }
 
 void TransactionGroup::Dissolve() {
+  latecomers_ = nullptr;
+  if (members_.size() == 1) return;
   ORRERY_MARK("group of transactions dissolves");
   is_dissolved_ = true;
   if (const auto body = body_.lock()) body->Restart();
 }
 
-TransactionGroup::Ending TransactionGroup::Conclude(const Response& response) {
+TransactionGroup::Ending TransactionGroup::Conclude(Response response) {
+  if (members_.size() == 1) {
+    members_.front().done(std::move(response));
+    return {};
+  }
   const bool has_committed = response.outcome == Outcome::kReply && response.reply == kGroupCommitted;
   const bool is_in_doubt =
       response.outcome == Outcome::kUnknown && !ORRERY_MUTATION("members-of-a-group-in-doubt-repeated");

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -27,30 +28,39 @@ struct WaitingTransaction {
 };
 
 /// Transactions of several clients that run as one, each after the other. They share the holds and the
-/// commit. No member's changes can be dropped alone, so the group *dissolves* if one of them aborts.
+/// commit. No member's changes can be dropped alone, so the group *dissolves* if one of them aborts. A sole
+/// member gets the attempt for itself.
 class TransactionGroup : public std::enable_shared_from_this<TransactionGroup> {
  public:
+  using Queue = std::list<WaitingTransaction>;
+  static constexpr size_t kMembersMax = 32;
+
   struct Ending {
     std::vector<WaitingTransaction> unanswered;
     size_t committed = 0;     ///< members
     bool has_failed = false;  ///< false: the group has had no room for the unanswered
   };
 
-  TransactionGroup(std::vector<WaitingTransaction> members, const runtime::Clock* clock)
-      : clock_(*clock), members_(std::move(members)) {}
+  /// latecomers: if given, the group takes further members from there. It must last until Dissolve or
+  /// Conclude.
+  TransactionGroup(std::vector<WaitingTransaction> members, Queue* latecomers, const runtime::Clock* clock)
+      : clock_(*clock), members_(std::move(members)), latecomers_(latecomers) {}
 
   std::shared_ptr<TransactionBody> MakeBody(Attempt* attempt);
   /// Ends the group without effect, unless it is committing. May end the transaction before it returns.
   void Dissolve();
   /// Takes the response to the whole group, and calls the callbacks of the members that it concerns.
-  Ending Conclude(const Response& response);
+  Ending Conclude(Response response);
 
  private:
   class Body;
   class MemberAttempt;
 
+  bool TakeLatecomer();
+
   const runtime::Clock& clock_;
   std::vector<WaitingTransaction> members_;
+  Queue* latecomers_;
   /// One for each member that the latest attempt has started. Empty until that member commits.
   std::vector<std::string> replies_;
   std::weak_ptr<Body> body_;

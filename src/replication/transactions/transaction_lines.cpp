@@ -1,5 +1,6 @@
 #include "replication/transactions/transaction_lines.h"
 
+#include <algorithm>
 #include <iterator>
 
 #include "orrery/base/marks.h"
@@ -8,7 +9,6 @@
 namespace orrery::replication {
 namespace {
 
-constexpr size_t kGroupMembersMax = 32;
 // A group is usually full before it has used more.
 constexpr size_t kGroupSlotsMax = 256;
 
@@ -17,9 +17,9 @@ bool CommitAlike(const SessionOptions& a, const SessionOptions& b) {
   return a.read_quorum == b.read_quorum && a.write_quorum == b.write_quorum && a.timeout_ms == b.timeout_ms;
 }
 
-std::vector<WaitingTransaction> TakeGroup(std::list<WaitingTransaction>* waiting) {
+std::vector<WaitingTransaction> TakeGroup(TransactionGroup::Queue* waiting) {
   std::vector<WaitingTransaction> members;
-  for (; !waiting->empty() && members.size() < kGroupMembersMax; waiting->pop_front())
+  for (; !waiting->empty() && members.size() < TransactionGroup::kMembersMax; waiting->pop_front())
     members.push_back(std::move(waiting->front()));
   return members;
 }
@@ -37,13 +37,16 @@ Grouping JointGrouping(const std::vector<WaitingTransaction>& members) {
 }  // namespace
 
 TransactionLines::Claim TransactionLines::ClaimOf(const Grouping& grouping, SlotId slot) const {
-  const Claim is_wide = grouping.slots.size() >= context_.options.wide_slots_min ? 1 : 0;
+  const Claim is_wide = IsWide(grouping) ? 1 : 0;
   return (2 * static_cast<Claim>(grouping.kind) + is_wide) * kSlotCount + slot;
 }
 
 void TransactionLines::Add(WaitingTransaction transaction) {
   const Grouping& grouping = transaction.grouping;
   if (grouping.kind == Grouping::Kind::kAlone || grouping.slots.empty()) return lead_(std::move(transaction));
+  // What runs will probably change the watched key, and a member that aborts dissolves its group.
+  const auto is_claimed = [&](SlotId slot) { return claims_.contains(ClaimOf(grouping, slot)); };
+  if (std::ranges::any_of(grouping.watched, is_claimed)) return lead_(std::move(transaction));
   if (Line* const line = FindLineFor(transaction)) return line->waiting.push_back(std::move(transaction));
   std::vector<WaitingTransaction> members;
   members.push_back(std::move(transaction));
@@ -70,22 +73,17 @@ void TransactionLines::StartLine(std::vector<WaitingTransaction> members, Queue 
       if (claims_.try_emplace(claim, &line).second) line.claims.push_back(claim);
     }
   }
-  const auto on_stuck = [this, id] { OnStuck(id); };
-  if (members.size() == 1) {
-    members[0].on_stuck = on_stuck;
-    members[0].done = [this, id, done = std::move(members[0].done)](Response response) {
-      done(std::move(response));
-      GoOnWith(EndLine(id));
-    };
-    return lead_(std::move(members[0]));
-  }
-  const size_t member_width = members.front().grouping.slots.size();
   const causality::HybridTime begun = members.front().begun;
-  Grouping joint = JointGrouping(members);
-  const auto group = line.group = std::make_shared<TransactionGroup>(std::move(members), context_.clock);
+  const Grouping& first = members.front().grouping;
+  const auto member_width = members.size() > 1 ? std::optional(first.slots.size()) : std::nullopt;
+  // LoadControl must know beforehand how wide a group of wide transactions is.
+  Queue* const latecomers = IsWide(first) ? nullptr : &line.waiting;
+  Grouping joint = members.size() > 1 ? JointGrouping(members) : first;
+  const auto group = line.group =
+      std::make_shared<TransactionGroup>(std::move(members), latecomers, context_.clock);
   lead_({line.session, std::bind_front(&TransactionGroup::MakeBody, group),
-         [this, id, group](const Response& response) { OnGroupEnded(id, group.get(), response); }, begun,
-         std::move(joint), on_stuck, member_width});
+         [this, id, group](Response response) { OnGroupEnded(id, group->Conclude(std::move(response))); },
+         begun, std::move(joint), [this, id] { OnStuck(id); }, member_width});
 }
 
 // Returns those that wait in it.
@@ -103,8 +101,7 @@ void TransactionLines::GoOnWith(Queue waiting) {
 }
 
 // After a failure, each member gets its own chance, and so its own error.
-void TransactionLines::OnGroupEnded(uint64_t id, TransactionGroup* group, const Response& response) {
-  TransactionGroup::Ending ending = group->Conclude(response);
+void TransactionLines::OnGroupEnded(uint64_t id, TransactionGroup::Ending ending) {
   context_.stats.transactions_grouped += ending.committed;
   Queue waiting = EndLine(id);
   if (ending.has_failed) {
@@ -122,7 +119,7 @@ void TransactionLines::OnStuck(uint64_t id) {
   if (line == lines_.end() || ORRERY_MUTATION("lines-wait-for-a-stuck-transaction")) return;
   const std::shared_ptr<TransactionGroup> group = line->second.group;
   Queue waiting = EndLine(id);
-  if (group != nullptr) group->Dissolve();
+  group->Dissolve();
   while (!waiting.empty()) StartLine(TakeGroup(&waiting), {});
 }
 

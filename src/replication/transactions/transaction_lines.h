@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <list>
 #include <map>
 #include <memory>
 #include <unordered_map>
@@ -16,7 +15,7 @@ namespace orrery::replication {
 
 /// Transactions that need the same slot must take turns, and each turn costs several round trips. So a
 /// transaction waits in a *line* while this loop leads another that uses one of its slots. When that has
-/// ended, those that wait run as one TransactionGroup. Owned by the TransactionRunner.
+/// ended or has to start again, those that wait run as one TransactionGroup. Owned by the TransactionRunner.
 class TransactionLines {
  public:
   /// Makes attempts until the transaction has ended.
@@ -29,22 +28,25 @@ class TransactionLines {
   void Clear();
 
  private:
-  using Queue = std::list<WaitingTransaction>;
+  using Queue = TransactionGroup::Queue;
   /// A slot, a Grouping::Kind, and whether the transaction is wide.
   using Claim = uint32_t;
   struct Line {
     SessionOptions session;
-    std::shared_ptr<TransactionGroup> group;  ///< what runs, unless that is a single transaction
+    std::shared_ptr<TransactionGroup> group;  ///< what runs
     absl::InlinedVector<Claim, Grouping::kUsualSlots> claims;
     Queue waiting;
   };
 
+  bool IsWide(const Grouping& grouping) const {
+    return grouping.slots.size() >= context_.options.wide_slots_min;
+  }
   Claim ClaimOf(const Grouping& grouping, SlotId slot) const;
   Line* FindLineFor(const WaitingTransaction& transaction);
   void StartLine(std::vector<WaitingTransaction> members, Queue waiting);
   Queue EndLine(uint64_t id);
   void GoOnWith(Queue waiting);
-  void OnGroupEnded(uint64_t id, TransactionGroup* group, const Response& response);
+  void OnGroupEnded(uint64_t id, TransactionGroup::Ending ending);
   void OnStuck(uint64_t id);
 
   ShardContext& context_;

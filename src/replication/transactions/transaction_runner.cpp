@@ -91,6 +91,7 @@ void TransactionRunner::RunWithHolds(WaitingTransaction transaction) {
   running.member_width = transaction.member_width;
   const Grouping::Slots& slots = transaction.grouping.slots;
   if (slots.empty()) running.later_kind = transaction.grouping.kind;
+  running.ends_at_conflict = transaction.grouping.ends_at_conflict;
   running.footprint = Footprint::Of(slots, context_.options.wide_slots_min);
   running.footprint.is_wide() ? AwaitTurn(&running) : StartAttempt(&running);
 }
@@ -154,6 +155,7 @@ void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending e
 
 // The transaction keeps its age. Sooner or later it is the oldest one, and then it never yields.
 void TransactionRunner::OnYield(Running* running, SlotId contended, const std::vector<SlotId>& slots) {
+  if (running->ends_at_conflict) return Finish(running, {Outcome::kReply, std::string(kLostConflict)});
   if (running->later_kind != Grouping::Kind::kAlone && !ORRERY_MUTATION("undeclared-slots-get-no-line"))
     return MoveToLine(running, contended);
   if (running->contended) load_.OnLostAgain(running->options.id.transaction);

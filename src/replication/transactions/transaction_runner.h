@@ -50,6 +50,7 @@ class TransactionRunner final : public Transactions {
     std::function<void()> on_stuck;
     /// If it has declared no slot: what it may share once it has found a contended one.
     Grouping::Kind later_kind = Grouping::Kind::kAlone;
+    bool ends_at_conflict = false;
     Footprint footprint;
     std::optional<size_t> member_width;
     /// nullptr: it waits for its turn, or else the next tick starts one.

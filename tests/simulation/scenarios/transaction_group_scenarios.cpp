@@ -40,8 +40,13 @@ class GroupScenario : public testing::Test, protected Scenario {
     return Send(entry_, {"EVAL", "redis.call('DECR', KEYS[1]) redis.call('INCR', KEYS[2]) " + rest, "2",
                          KeyOf('r', 0), KeyOf('r', 1)});
   }
-  void OccupyLastSlot() {
-    Send(home(2), {"EVAL", "while true do end", "1", KeyOf('s', 3)});
+  /// Watches a key in the slot, and writes it and one in the last slot.
+  const Call* CompareAndSet(size_t slot) {
+    return Send(entry_, {"CAS", KeyOf('r', slot) + ":own", KeyOf('r', 3) + ":own"});
+  }
+  static uint64_t Duration(const Call* call) { return call->replied_us - call->invoked_us; }
+  void OccupyLastSlot(const std::string& script = "while true do end") {
+    Send(home(2), {"EVAL", script, "1", KeyOf('s', 3)});
     RunFor(20'000);
   }
   void Push(int count) {
@@ -86,8 +91,7 @@ TEST_F(GroupScenario, ReadersDoNotTakeARoundTripEach) {
   Calls readers;
   while (readers.size() < 32) readers.push_back(Send(entry_, read));
   for (const Call* call : readers) EXPECT_TRUE(Await(call).starts_with("*2"));
-  EXPECT_LT(readers.back()->replied_us - readers.front()->invoked_us,
-            8 * (alone->replied_us - alone->invoked_us));
+  EXPECT_LT(readers.back()->replied_us - readers.front()->invoked_us, 8 * Duration(alone));
 }
 
 TEST_F(GroupScenario, WritersWithADelOfSeveralSlotsShareAndKeepTheirOrder) {
@@ -111,6 +115,60 @@ TEST_F(GroupScenario, EachMoveGetsAnElementOfItsOwn) {
   EXPECT_EQ(moved, (std::multiset<int64_t>{0, 0, 1, 2, 3, 4, 5, 6, 7, 8}));
   EXPECT_GT(Groups(), groups_before_);
   Settle();
+}
+
+TEST_F(GroupScenario, MovesDoNotTakeARoundTripEach) {
+  Push(40);
+  const Call* alone = Move(KeyOf('s', 1));
+  Await(alone);
+  Calls calls;
+  while (calls.size() < 32) calls.push_back(Move(KeyOf('s', 1)));
+  for (const Call* call : calls) EXPECT_TRUE(Await(call).starts_with('$'));
+  EXPECT_LT(Duration(calls.back()), 4 * Duration(alone));
+  Settle();
+}
+
+TEST_F(GroupScenario, ThoseThatComeWhileItWaitsShareItsTurn) {
+  OccupyLastSlot("for i = 1, 5e6 do end");
+  const Call* holder = Send(home(2), Multi({{"LLEN", KeyOf('s', 0)}, {"LLEN", KeyOf('s', 3)}}));
+  RunFor(10'000);
+  Calls calls = {Transfer(), Transfer()};
+  RunFor(10'000);
+  ASSERT_FALSE(holder->reply || calls[0]->reply);
+  while (calls.size() < 8) calls.push_back(Transfer());
+  for (const Call* call : calls) EXPECT_TRUE(Await(call).starts_with("*2"));
+  EXPECT_LT(calls.back()->replied_us - calls.front()->replied_us, 100U);
+  Settle();
+}
+
+TEST_F(GroupScenario, WatchersOfDifferentSlotsShare) {
+  for (const Call* call : {CompareAndSet(0), CompareAndSet(1), CompareAndSet(2)})
+    EXPECT_EQ(Await(call), ":1\r\n");
+  EXPECT_GT(Groups(), groups_before_);
+}
+
+TEST_F(GroupScenario, GroupEndsBeforeASecondWatcherOfASlot) {
+  const uint64_t dissolved = Times("group of transactions dissolves");
+  OccupyLastSlot("for i = 1, 5e6 do end");
+  const Call* first = CompareAndSet(1);
+  RunFor(10'000);
+  std::multiset<std::string> replies;
+  for (const Call* call : {first, CompareAndSet(0), CompareAndSet(0)}) replies.insert(Await(call));
+  EXPECT_EQ(replies, (std::multiset<std::string>{":1\r\n", ":1\r\n", "*-1\r\n"}));
+  EXPECT_EQ(Times("group of transactions dissolves"), dissolved);
+}
+
+// Regression: each loser took the slot in turn, only to find that the key had changed.
+TEST_F(GroupScenario, WatchersThatHaveLostFailAtOnce) {
+  const Call* alone = CompareAndSet(0);
+  Await(alone);
+  Calls calls;
+  while (calls.size() < 50) calls.push_back(CompareAndSet(0));
+  for (const Call* call : calls) {
+    Await(call);
+    EXPECT_LT(Duration(call), 3 * Duration(alone));
+  }
+  EXPECT_GE(std::ranges::count(calls, "*-1\r\n", &Call::reply), 45);
 }
 
 TEST_F(GroupScenario, ErrorOfOneMemberSparesTheOthers) {
