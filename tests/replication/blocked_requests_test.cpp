@@ -83,12 +83,12 @@ TEST(BlockedRequests, WokenRequestReservesItsKeys) {
   EXPECT_TRUE(blocked.Wake(7, "1", 0));
   blocked.Touch(7);
   EXPECT_TRUE(blocked.Candidates(7).empty());
-  EXPECT_TRUE(blocked.IsReserved(Waiting("2", {}), "a", 1));
-  EXPECT_TRUE(blocked.IsReserved(Waiting("3", {}), "a", 1));
-  EXPECT_FALSE(blocked.IsReserved(Waiting("1", {}), "a", 1));
-  EXPECT_FALSE(blocked.IsReserved(Waiting("0", {}), "a", 1));
-  EXPECT_FALSE(blocked.IsReserved(Waiting("3", {}), "b", 1));
-  EXPECT_FALSE(blocked.IsReserved(Waiting("3", {}, 7, 1), "a", 1)) << "a key of another database";
+  EXPECT_TRUE(blocked.IsReserved(Waiting("2", {}), "a", {"a"}, 1));
+  EXPECT_TRUE(blocked.IsReserved(Waiting("3", {}), "a", {"a"}, 1));
+  EXPECT_FALSE(blocked.IsReserved(Waiting("1", {}), "a", {"a"}, 1));
+  EXPECT_FALSE(blocked.IsReserved(Waiting("0", {}), "a", {"a"}, 1));
+  EXPECT_FALSE(blocked.IsReserved(Waiting("3", {}), "b", {"b"}, 1));
+  EXPECT_FALSE(blocked.IsReserved(Waiting("3", {}, 7, 1), "a", {"a"}, 1)) << "a key of another database";
 
   EXPECT_FALSE(blocked.Leave(7, "1")) << "it is already woken";
   EXPECT_EQ(PlacesOf(blocked.Candidates(7)), std::vector<std::string>{"2"});
@@ -144,7 +144,7 @@ TEST(BlockedRequests, DuplicateKeyCountsOnce) {
   EXPECT_EQ(PlacesOf(blocked.Candidates(7)), std::vector<std::string>{"1"});
   EXPECT_TRUE(blocked.Leave(7, "1"));
   EXPECT_TRUE(blocked.empty());
-  EXPECT_FALSE(blocked.IsReserved(Waiting("2", {}), "a", 1));
+  EXPECT_FALSE(blocked.IsReserved(Waiting("2", {}), "a", {"a"}, 1));
 }
 
 TEST(BlockedRequests, LeaveAllRemovesRequestsAndReservations) {
@@ -154,7 +154,7 @@ TEST(BlockedRequests, LeaveAllRemovesRequestsAndReservations) {
   Block(&blocked, Waiting("3", {"x"}, 8), 100);
   blocked.Wake(7, "1", 0);
   EXPECT_EQ(blocked.LeaveAll(7).size(), 1u);
-  EXPECT_FALSE(blocked.IsReserved(Waiting("9", {}), "a", 1));
+  EXPECT_FALSE(blocked.IsReserved(Waiting("9", {}), "a", {"a"}, 1));
   EXPECT_EQ(blocked.slots(), std::vector<SlotId>{8});
 }
 

@@ -39,13 +39,19 @@ using Arguments = PackedStrings;
 struct Request;
 struct Step;
 
+struct Awaited {
+  std::string_view key;
+  std::string_view part = {};  ///< see storage::Audience
+};
+
 /// Tells which keys are reserved for clients that have waited longer than others. Lets handlers consult
 /// the coordinator's queue without depending on the coordinator.
 class KeyReservations {
  public:
   virtual ~KeyReservations() = default;
-  /// elements: the size of the key.
-  virtual bool IsReserved(const Request& request, std::string_view key, uint64_t elements) const = 0;
+  /// name: how blocked requests name what they await. elements: how many it has.
+  virtual bool IsReserved(const Request& request, std::string_view name, Awaited awaited,
+                          uint64_t elements) const = 0;
 };
 
 /// The one time at which all requests of a transaction or of a command over several slots run
@@ -117,8 +123,10 @@ struct Request : SessionOptions {
   std::shared_ptr<const Step> step;
 
   /// Whether the command may take elements from the key, or must leave them to clients that came earlier.
-  bool MayTake(std::string_view key, uint64_t elements) const {
-    return place.empty() || reservations == nullptr || !reservations->IsReserved(*this, key, elements);
+  bool MayTake(std::string_view key, uint64_t elements) const { return MayTake(key, {key}, elements); }
+  bool MayTake(std::string_view name, Awaited awaited, uint64_t elements) const {
+    return place.empty() || reservations == nullptr ||
+           !reservations->IsReserved(*this, name, awaited, elements);
   }
 };
 
@@ -194,11 +202,6 @@ Response LateReply(uint64_t now_ms);
 std::optional<uint64_t> ClockOfLateReply(std::string_view reply);
 
 using Callback = std::function<void(Response)>;
-
-struct Awaited {
-  std::string_view key;
-  std::string_view part = {};  ///< see storage::Audience
-};
 
 /// Runs commands and internal requests for one slot against a transaction. Implemented by `commands`; one per
 /// loop, called by the coordinator. The result depends only on the request and the transaction.

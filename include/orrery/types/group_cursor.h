@@ -47,6 +47,8 @@ class GroupCursor {
   bool MayLackDeliveredEntries() const;
   /// The number of due entries; nullopt where Redis cannot tell it either.
   std::optional<uint64_t> Lag() const;
+  /// The same without a walk. It may be wrong after a partition.
+  std::optional<uint64_t> LagByCounters() const;
 
   /// Also creates the group.
   void MoveTo(const GroupPosition& target);
@@ -63,7 +65,6 @@ class GroupCursor {
   void VisitDue(StreamRange range, const StreamKey::Visitor& visit) const;
   std::optional<StreamId> FirstDue(StreamRange range) const;
   bool HasGapFrom(StreamId id, const StreamState& state) const;
-  std::optional<uint64_t> LagByCounters() const;
   std::optional<uint64_t> EntriesReadAfter(const std::vector<StreamId>& ids, const StreamState& state) const;
 
   StreamKey& stream_;

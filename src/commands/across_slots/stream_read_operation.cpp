@@ -9,6 +9,7 @@
 #include "commands/across_slots/request_builder.h"
 #include "commands/across_slots/slot_split.h"
 #include "commands/handlers/streams/stream_read_commands.h"
+#include "orrery/base/marks.h"
 
 namespace orrery::commands {
 
@@ -43,7 +44,7 @@ void StreamReadOperation::Start(const CommandSpec& spec, Args args, bool may_wai
     has_dollar = has_dollar || streams_.back().id == "$";
   }
   for (const auto& [slot, streams] : by_slot_) slots.push_back(slot);
-  if (read_.block_ms) Enqueue(std::move(slots), *read_.block_ms, std::move(blocked));
+  if (read_.block_ms) Enqueue(std::move(slots), *read_.block_ms, std::move(blocked), Demand());
   if (read_.block_ms && read_.claim_idle_ms) PollEvery(ClaimPollMs(*read_.claim_idle_ms), [this] { Read(); });
   const bool needs_check = read_.group ? !has_one_slot() : read_.block_ms && has_dollar;
   needs_check ? Check() : Read();
@@ -182,6 +183,12 @@ void StreamReadOperation::OnRead() {
 }
 
 // ---- waiting ----
+
+// A reader outside a group takes nothing, and has a queue of its own.
+uint64_t StreamReadOperation::Demand() const {
+  const bool shares = read_.group && !ORRERY_MUTATION("consumers-woken-one-at-a-time");
+  return shares ? CountAfterWaiting() : replication::QueuePlace::kWholeKey;
+}
 
 // Bounds the reply of a reader that many entries have overtaken.
 uint64_t StreamReadOperation::CountAfterWaiting() const {

@@ -57,6 +57,7 @@ class StreamReadOperation final : public WaitingOperation {
   void Read();
   replication::Request BuildRead(size_t index) const;
   void OnRead();
+  uint64_t Demand() const;
   uint64_t CountAfterWaiting() const;
   void BuildBlocked(replication::Request* request) const override;
   void OnReady(SlotId slot, const std::string& news) override;

@@ -214,10 +214,12 @@ std::vector<SlotId> BlockedRequests::slots() const {
   return all;
 }
 
-bool BlockedRequests::IsReserved(const Request& request, std::string_view key, uint64_t elements) const {
+bool BlockedRequests::IsReserved(const Request& request, std::string_view name, Awaited awaited,
+                                 uint64_t elements) const {
   const auto slot = slots_.find(request.slot);
   if (slot == slots_.end()) return false;
-  const auto found = slot->second.queues.find({storage::KeyOrder(key), {}, request.db, std::string(key)});
+  const auto found = slot->second.queues.find(
+      {storage::KeyOrder(awaited.key), std::string(awaited.part), request.db, std::string(name)});
   if (found == slot->second.queues.end()) return false;
   const Queue& queue = found->second;
   uint64_t needed = QueuePlace::DemandIn(request.place) + spare_elements_;

@@ -70,7 +70,8 @@ class BlockedRequests final : public KeyReservations {
   std::vector<PendingPtr> TakeLate(uint64_t now_us);
   std::vector<SlotId> slots() const;
 
-  bool IsReserved(const Request& request, std::string_view key, uint64_t elements) const override;
+  bool IsReserved(const Request& request, std::string_view name, Awaited awaited,
+                  uint64_t elements) const override;
 
  private:
   using Places = std::set<std::string, std::less<>>;

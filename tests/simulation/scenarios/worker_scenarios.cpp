@@ -1,6 +1,7 @@
 // Many clients that wait for the elements of one list.
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <string>
 #include <vector>
@@ -46,6 +47,28 @@ TEST_F(WorkersScenario, LongListFeedsThemAtOnce) {
   for (const Call* worker : workers_) {
     EXPECT_TRUE(Await(worker).starts_with("*2"));
     EXPECT_LT(worker->replied_us - began_us, 5 * write_us);
+  }
+}
+
+TEST_F(WorkersScenario, LongStreamFeedsThemAtOnceAndShortOneWakesNoneInVain) {
+  const auto add = [this](const std::string& count) {
+    const Call* call = Send(
+        away(0),
+        {"EVAL", "for i = 1, ARGV[1] do redis.call('XADD', KEYS[1], '*', 'f', i) end", "1", list_, count});
+    Await(call);
+    return call;
+  };
+  Await(Send(away(0), {"XGROUP", "CREATE", list_, "g", "$", "MKSTREAM"}));
+  AddWorkers(60, {"XREADGROUP", "GROUP", "g", "c", "COUNT", "1", "BLOCK", "0", "STREAMS", list_, ">"});
+  const uint64_t woken = Times("blocked request called");
+  const Call* one = add("1");
+  RunFor(kSoonUs);
+  EXPECT_TRUE(workers_.front()->succeeded());
+  EXPECT_EQ(Times("blocked request called"), woken + 1);
+  const Call* many = add("100");
+  for (const Call* worker : workers_ | std::views::drop(1)) {
+    EXPECT_TRUE(Await(worker).starts_with("*1"));
+    EXPECT_LT(worker->replied_us - many->invoked_us, 5 * (one->replied_us - one->invoked_us));
   }
 }
 

@@ -167,11 +167,16 @@ void XRead(CommandContext& context) {
                 : reply.InsertArray(start, streams, BreaksInPieces(context));
 }
 
-std::optional<StreamNews> NewsForGroup(StreamKey* key, std::string_view group) {
+std::optional<StreamNews> NewsForGroup(const replication::Request& request, std::string_view condition,
+                                       StreamKey* key) {
   if (key->type() != types::KeyType::kStream) return StreamNews::kKeyGone;
-  const types::GroupCursor cursor(key, group);
+  const replication::Awaited awaited = AwaitedInCondition(condition);
+  const types::GroupCursor cursor(key, awaited.part);
   if (!cursor.exists()) return StreamNews::kGroupGone;
-  return cursor.HasDue() ? std::optional(StreamNews::kEntries) : std::nullopt;
+  if (!cursor.HasDue()) return std::nullopt;
+  // A wrong count only wakes consumers in vain, or one after the other.
+  const bool is_left = request.MayTake(condition, awaited, cursor.LagByCounters().value_or(1));
+  return is_left ? std::optional(StreamNews::kEntries) : std::nullopt;
 }
 
 // This runs for every waiting reader whenever the stream changes, so it avoids a scan if it can.
@@ -233,7 +238,8 @@ void StreamReady(CommandContext& context) {
     const std::string_view name = in.GetBytes();
     StreamKey key(&context.transaction, context.db(), name);
     if (is_group) {
-      if (const auto news = NewsForGroup(&key, in.GetBytes())) return ReplyNews(context, *news, name);
+      if (const auto news = NewsForGroup(context.request, context.arg(i), &key))
+        return ReplyNews(context, *news, name);
     } else if (const auto after = StreamId::FromBytes(in.GetRaw(StreamId::kBytes));
                HasEntriesAfter(key, after)) {
       return ReplyToReader(context, key, name, after, in.GetVarint());
