@@ -82,6 +82,7 @@ struct Grouping {
   /// Those of the slots in which it checks that keys have not changed.
   std::vector<SlotId> watched = {};
   /// Whether it may end with the reply kLostConflict, instead of waiting for the slot and starting again.
+  /// It does so only if it runs outside a line.
   bool ends_at_conflict = false;
 };
 

@@ -16,6 +16,8 @@ constexpr char kGroupCommitted[] = "+OK\r\n";
 constexpr uint64_t kGroupUsMax = 20'000;
 constexpr size_t kGroupBytesMax = kLargePartBytes;  // a larger part would become the anchor
 constexpr size_t kBytesPerGroupRequest = 256;       // besides its arguments
+// LoadControl has admitted the group without its latecomers, so they must not make it very wide.
+constexpr size_t kSlotsWithLatecomersMax = 64;
 
 }  // namespace
 
@@ -54,6 +56,7 @@ class TransactionGroup::Body final : public TransactionBody {
       : group_(std::move(group)), attempt_(*attempt) {}
 
   void Start() override {
+    group_->TakeLatecomers();  // only now, because no member may run at an instant before its arrival
     if (!group_->is_dissolved_) return Continue();
     has_ended_ = true;
     attempt_.Abort({});
@@ -90,9 +93,8 @@ class TransactionGroup::Body final : public TransactionBody {
 };
 
 bool TransactionGroup::Body::TakesAnotherMember() {
-  is_full_ =
-      is_full_ || bytes_ >= kGroupBytesMax || group_->clock_.MonotonicUs() >= started_us_ + kGroupUsMax ||
-      (members_.size() == group_->members_.size() && !group_->TakeLatecomer()) || NextWatchesAUsedSlot();
+  is_full_ = is_full_ || members_.size() == group_->members_.size() || bytes_ >= kGroupBytesMax ||
+             group_->clock_.MonotonicUs() >= started_us_ + kGroupUsMax || NextWatchesAUsedSlot();
   return !is_full_;
 }
 
@@ -172,17 +174,21 @@ uint64_t TransactionGroup::MemberAttempt::instant_ms() const {
 // ---- the group ----
 
 // Under contention, a group waits much longer for its slots than it holds them.
-bool TransactionGroup::TakeLatecomer() {
-  if (latecomers_ == nullptr || latecomers_->empty() || members_.size() == kMembersMax) return false;
-  if (ORRERY_MUTATION("groups-take-no-latecomers")) return false;
-  ORRERY_MARK("group takes a latecomer");
-  members_.push_back(std::move(latecomers_->front()));
-  latecomers_->pop_front();
-  return true;
+void TransactionGroup::TakeLatecomers() {
+  if (latecomers_ == nullptr || ORRERY_MUTATION("groups-take-no-latecomers")) return;
+  size_t slots = 0;
+  for (const WaitingTransaction& member : members_) slots += member.grouping.slots.size();
+  for (; !latecomers_->empty() && members_.size() < kMembersMax; latecomers_->pop_front()) {
+    slots += latecomers_->front().grouping.slots.size();
+    if (slots > kSlotsWithLatecomersMax) return;
+    ORRERY_MARK("group takes a latecomer");
+    members_.push_back(std::move(latecomers_->front()));
+  }
 }
 
 std::shared_ptr<TransactionBody> TransactionGroup::MakeBody(Attempt* attempt) {
-  if (members_.size() == 1 && !TakeLatecomer()) return members_.front().make_body(attempt);
+  TakeLatecomers();
+  if (members_.size() == 1) return members_.front().make_body(attempt);
   replies_.clear();
   auto body = std::make_shared<Body>(shared_from_this(), attempt);
   body_ = body;

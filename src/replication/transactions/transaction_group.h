@@ -41,8 +41,7 @@ class TransactionGroup : public std::enable_shared_from_this<TransactionGroup> {
     bool has_failed = false;  ///< false: the group has had no room for the unanswered
   };
 
-  /// latecomers: if given, the group takes further members from there. It must last until Dissolve or
-  /// Conclude.
+  /// latecomers: the group takes further members from there. It must last until Dissolve or Conclude.
   TransactionGroup(std::vector<WaitingTransaction> members, Queue* latecomers, const runtime::Clock* clock)
       : clock_(*clock), members_(std::move(members)), latecomers_(latecomers) {}
 
@@ -56,7 +55,7 @@ class TransactionGroup : public std::enable_shared_from_this<TransactionGroup> {
   class Body;
   class MemberAttempt;
 
-  bool TakeLatecomer();
+  void TakeLatecomers();
 
   const runtime::Clock& clock_;
   std::vector<WaitingTransaction> members_;

@@ -37,7 +37,7 @@ Grouping JointGrouping(const std::vector<WaitingTransaction>& members) {
 }  // namespace
 
 TransactionLines::Claim TransactionLines::ClaimOf(const Grouping& grouping, SlotId slot) const {
-  const Claim is_wide = IsWide(grouping) ? 1 : 0;
+  const Claim is_wide = grouping.slots.size() >= context_.options.wide_slots_min ? 1 : 0;
   return (2 * static_cast<Claim>(grouping.kind) + is_wide) * kSlotCount + slot;
 }
 
@@ -74,13 +74,11 @@ void TransactionLines::StartLine(std::vector<WaitingTransaction> members, Queue 
     }
   }
   const causality::HybridTime begun = members.front().begun;
-  const Grouping& first = members.front().grouping;
-  const auto member_width = members.size() > 1 ? std::optional(first.slots.size()) : std::nullopt;
-  // LoadControl must know beforehand how wide a group of wide transactions is.
-  Queue* const latecomers = IsWide(first) ? nullptr : &line.waiting;
-  Grouping joint = members.size() > 1 ? JointGrouping(members) : first;
+  const auto member_width =
+      members.size() > 1 ? std::optional(members.front().grouping.slots.size()) : std::nullopt;
+  Grouping joint = JointGrouping(members);
   const auto group = line.group =
-      std::make_shared<TransactionGroup>(std::move(members), latecomers, context_.clock);
+      std::make_shared<TransactionGroup>(std::move(members), &line.waiting, context_.clock);
   lead_({line.session, std::bind_front(&TransactionGroup::MakeBody, group),
          [this, id, group](Response response) { OnGroupEnded(id, group->Conclude(std::move(response))); },
          begun, std::move(joint), [this, id] { OnStuck(id); }, member_width});

@@ -38,9 +38,6 @@ class TransactionLines {
     Queue waiting;
   };
 
-  bool IsWide(const Grouping& grouping) const {
-    return grouping.slots.size() >= context_.options.wide_slots_min;
-  }
   Claim ClaimOf(const Grouping& grouping, SlotId slot) const;
   Line* FindLineFor(const WaitingTransaction& transaction);
   void StartLine(std::vector<WaitingTransaction> members, Queue waiting);
