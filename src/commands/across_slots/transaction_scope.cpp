@@ -115,6 +115,10 @@ void ReadAtOneInstant(DispatchEnvironment* environment, const std::shared_ptr<co
 
 }  // namespace
 
+bool TakesOneRound(const CommandSpec& spec, Args args) {
+  return Dispatcher::SoleSlot(spec, args) || SplitOperation::IsOneRoundInTransaction(spec, args);
+}
+
 void DeclareSlots(const CommandSpec& spec, Args args, replication::Grouping* grouping) {
   for (CallKeyWalk walk(spec, args);
        walk.valid() && grouping->slots.size() < replication::Grouping::kSlotsMax; walk.Next())

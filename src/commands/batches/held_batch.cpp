@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "commands/across_slots/split_operation.h"
 #include "commands/batches/batch_requests.h"
 #include "orrery/base/marks.h"
 
@@ -18,11 +17,6 @@ constexpr size_t kBytesPerRound = size_t{2} << 20;
 constexpr uint64_t kDeferringMsMax = 1;
 constexpr size_t kMessageBytesMax = size_t{1} << 30;
 constexpr size_t kUnshownBytesMax = size_t{256} << 10;
-
-// Whether all requests of the command leave at once, so that later ones cannot overtake them.
-bool TakesOneRound(const CommandSpec& spec, Args args) {
-  return Dispatcher::SoleSlot(spec, args) || SplitOperation::IsOneRoundInTransaction(spec, args);
-}
 
 bool NeedsNoReply(const ScriptSession& script) {
   constexpr size_t kCopiedBytesMax = size_t{16} << 10;
@@ -86,12 +80,12 @@ void HeldJob::AddWatches(replication::Grouping* grouping) const {
   using enum replication::Grouping::Kind;
   constexpr size_t kFewKeys = 16;
   constexpr int kLostConflictsMax = 4;  // then it keeps its age, so that it must win in the end
-  const bool are_few = batch.watched.size() <= kFewKeys;
-  const bool may_share = are_few && grouping->kind == kOneRound && !ORRERY_MUTATION("watchers-run-alone");
+  const bool may_share = batch.watched.size() <= kFewKeys && grouping->kind == kOneRound &&
+                         !ORRERY_MUTATION("watchers-run-alone");
   grouping->kind = may_share ? kWatching : kAlone;
-  grouping->ends_at_conflict =
-      are_few && lost_conflicts < kLostConflictsMax && !ORRERY_MUTATION("stale-watchers-take-turns");
   if (!may_share) return;
+  grouping->ends_at_conflict =
+      lost_conflicts < kLostConflictsMax && !ORRERY_MUTATION("stale-watchers-take-turns");
   for (const WatchedKey& watched : batch.watched) grouping->watched.push_back(SlotOf(watched.key));
   grouping->slots.insert(grouping->slots.end(), grouping->watched.begin(), grouping->watched.end());
 }

@@ -13,6 +13,10 @@
 namespace orrery::commands {
 namespace {
 
+bool TakesRounds(const Statement& statement) {
+  return statement.spec != nullptr && !TakesOneRound(*statement.spec, ViewsOf(statement.args));
+}
+
 // One attempt to run a job as a transaction. It moves all bookmarks first, and so learns which units to skip.
 class HeldReplay final : public TransactionScope {
  public:
@@ -29,6 +33,13 @@ class HeldReplay final : public TransactionScope {
   }
   // Nothing expires during a replay, and a request that is too old must notice it.
   bool NeedsOneInstant() const override { return false; }
+  // Otherwise each move of a busy queue costs several round trips, and we may never catch up.
+  bool TakesGuesses() const override {
+    const auto takes_rounds = [](const ReplayUnit& unit) {
+      return std::ranges::any_of(unit.statements, TakesRounds);
+    };
+    return std::ranges::any_of(job_->units, takes_rounds);
+  }
 
  private:
   static constexpr size_t kUnansweredMax = 1024;
@@ -52,12 +63,12 @@ class HeldReplay final : public TransactionScope {
     return true;
   }
 
-  // Each slot keeps the order of its commands. A command with several slots runs alone.
+  // Each slot keeps the order of its commands. A command that takes several rounds runs alone.
   void Continue() {
     while (next_ < chosen_.size() && unanswered_ < kUnansweredMax) {
       const auto [statement, slot] = chosen_[next_];
       const auto args = ViewsOf(statement->args);
-      const bool runs_alone = statement->spec != nullptr && !Dispatcher::SoleSlot(*statement->spec, args);
+      const bool runs_alone = TakesRounds(*statement);
       if (runs_alone && unanswered_ > 0) return;
       ++next_;
       ++unanswered_;
