@@ -16,6 +16,8 @@ size_t SizeOf(const ReplyWindow& window) {
 TEST(ReplyWindowTest, GrowsWithSmallRepliesAndShrinksAtOnceWithALargeOne) {
   ReplyWindow window;
   EXPECT_EQ(SizeOf(window), 16);
+  for (int i = 0; i < 16; ++i) window.AdaptTo(5);
+  EXPECT_GT(SizeOf(window), 100);
   for (int i = 0; i < 2000; ++i) window.AdaptTo(5);
   EXPECT_EQ(SizeOf(window), 1024);
   window.AdaptTo(100 * kMegabyte);

@@ -6,6 +6,7 @@
 #include <deque>
 #include <thread>
 
+#include "server/process/file_limit.h"
 #include "server/test_server.h"
 
 namespace orrery::server {
@@ -303,6 +304,15 @@ TEST(LimitsTest, IdleClientIsClosedAfterTimeout) {
   TestClient idle(server.port());
   EXPECT_EQ(idle.Ask("ping"), "PONG");
   EXPECT_TRUE(idle.IsClosedByServer());
+}
+
+TEST(LimitsTest, MoreIdleClientsThanOneTurnChecksAreAllClosed) {
+  constexpr size_t kClients = 1100;
+  ASSERT_TRUE(RaiseFileLimit(2 * kClients, 1).ok());  // we have both ends
+  TestServer server("timeout 1\n", 1);
+  std::deque<TestClient> idle;
+  while (idle.size() < kClients) idle.emplace_back(server.port());
+  for (TestClient& client : idle) ASSERT_TRUE(client.IsClosedByServer());
 }
 
 TEST(LimitsTest, ClientThatWaitsForItsReplyIsNotIdle) {

@@ -87,6 +87,20 @@ TEST(PipelineTest, WindowBoundsWhatIsUnderWay) {
   EXPECT_LE(server.runners[0]->max_waiting, 1024u);
 }
 
+TEST(PipelineTest, WritesWithTinyRepliesStartAtOnceUpToTheWidestWindow) {
+  TestServer server("", 1);
+  TestClient client(server.port());
+  ASSERT_EQ(client.Ask("set k v"), "OK");
+  server.Hold("set");
+  std::string bytes;
+  for (int i = 0; i < 2000; ++i) bytes += TestClient::Encode("set k v");
+  client.Send(bytes);
+  ASSERT_TRUE(TestServer::Until([&] { return server.runners[0]->waiting >= 1024; }));
+  server.Release();
+  for (int i = 0; i < 2000; ++i) ASSERT_EQ(client.Reply(), "OK");
+  EXPECT_EQ(server.runners[0]->max_waiting, 1024u);
+}
+
 // Commands that change or inspect the node run in order with the client's other commands.
 
 TEST(PipelineOrderTest, LaterCommandsSeeChangedSettings) {

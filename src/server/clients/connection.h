@@ -224,6 +224,7 @@ class ClientConnection final : public runtime::StreamHandler {
   void SendPushesIfBlocked();
 
   // connection_replies.cpp: from replies to bytes.
+  bool GetsTinyReplies(const CommandEntry& entry) const;
   uint64_t AddPlace(const ClientCommand& command, bool silent);
   void ReplyNow(std::string_view reply, bool silent);
   void EndCommand(uint64_t number, std::string&& reply);

@@ -16,6 +16,13 @@ constexpr int kPipelineTurns = 16;
 
 }  // namespace
 
+// A read that has found little may find much next time. A write usually gets a status, a number or an ID.
+bool ClientConnection::GetsTinyReplies(const CommandEntry& entry) const {
+  constexpr size_t kTinyBytes = 32;
+  const size_t bytes = entry.Has(commands::kWrite) ? reply_guess_.BytesFor(entry.id) : 0;
+  return bytes > 0 && bytes <= kTinyBytes;
+}
+
 uint64_t ClientConnection::AddPlace(const ClientCommand& command, bool silent) {
   const CommandEntry& entry = command.entry;
   const uint64_t number = replies_.Push();
@@ -34,6 +41,7 @@ uint64_t ClientConnection::AddPlace(const ClientCommand& command, bool silent) {
   if (context_.server().hot_keys.is_on())
     place.keyed = std::make_unique<KeyedCall>(KeyedCallOf(entry, command.args));
   window_.OnStart(place.request);
+  if (!window_.is_widest() && GetsTinyReplies(entry)) window_.Widen();
   own_weight_ += place.load.weight;
   list_.window_.OnStart(place.load, place.started_us);
   ++context_.metrics().pending_replies;
@@ -56,6 +64,7 @@ void ClientConnection::Answer(uint64_t number, std::string&& reply) {
 }
 
 void ClientConnection::AfterEarlierCommands(std::function<void()> run) {
+  replies_.Back().is_follower = true;
   followers_.push_back({replies_.last_number(), std::move(run)});
 }
 
@@ -97,8 +106,8 @@ void ClientConnection::EndCommand(uint64_t number, std::string&& reply) {
     place.silent = true;
     CloseAfterReplies();
   }
-  // Time spent blocked does not count toward the command's duration.
-  if (blocked != nullptr && blocked->has_waited()) place.started_us = last_active_us_;
+  // Time spent waiting does not count toward the command's duration.
+  if (place.is_follower || (blocked != nullptr && blocked->has_waited())) place.started_us = last_active_us_;
   Account(*place.command, reply, place.started_us, &place.preview, {}, place.request.bytes);
   if (keyed != nullptr)
     context_.server().hot_keys.Record(context_.index(), *keyed, last_active_us_ - place.started_us,

@@ -9,7 +9,8 @@ namespace {
 /// The target for the total size of one client's pending replies. The larger they are, the fewer are allowed.
 constexpr size_t kWindowBytes = size_t{4} << 20;
 constexpr size_t kWindowMin = 4;
-constexpr size_t kWindowMax = 1024;
+/// Each time the window fills up, the client waits for a round trip. So it must grow fast.
+constexpr size_t kGrowthPerReply = 8;
 /// client-output-buffer-limit ignores this much output. It matches the fixed buffer of every Redis
 /// connection.
 constexpr size_t kUncountedOutputBytes = size_t{16} << 10;
@@ -23,8 +24,8 @@ void ReplyWindow::AdaptTo(size_t reply_bytes) {
     typical_reply_bytes_ -= (typical_reply_bytes_ - reply_bytes) / 16;
   }
   const size_t allowed =
-      std::clamp(kWindowBytes / std::max<size_t>(typical_reply_bytes_, 1), kWindowMin, kWindowMax);
-  size_ = std::min(size_ + 1, allowed);
+      std::clamp(kWindowBytes / std::max<size_t>(typical_reply_bytes_, 1), kWindowMin, kSizeMax);
+  size_ = std::min(size_ + kGrowthPerReply, allowed);
 }
 
 void ReplyWindow::ForgetSizes() {

@@ -37,6 +37,9 @@ class ReplyWindow {
     requests_.words -= request.words;
   }
   void AdaptTo(size_t reply_bytes);
+  bool is_widest() const { return size_ == kSizeMax; }
+  /// Adds a place, for a command whose reply needs no room. REQUIRES: !is_widest().
+  void Widen() { ++size_; }
   /// For a client that has been idle, and may now ask for something else.
   void ForgetSizes();
 
@@ -46,8 +49,8 @@ class ReplyWindow {
   size_t typical_reply_bytes() const { return typical_reply_bytes_; }
 
  private:
-  /// If replies are small, the window doubles each time it fills up.
   static constexpr size_t kFirstSize = 16;
+  static constexpr size_t kSizeMax = 1024;
   /// Requests in flight are copied, so their bytes are limited. So are their words, because each makes work
   /// for the homes, which delays the events of other clients. One request is always allowed.
   static constexpr RequestSize kRequestsMax = {.bytes = size_t{8} << 20, .words = 6144};

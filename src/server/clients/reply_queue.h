@@ -30,8 +30,9 @@ class ReplyQueue {
     RequestSize request;
     LoopWindow::Load load;
     bool done = false;
-    bool silent = false;      ///< CLIENT REPLY OFF or SKIP: the reply is dropped
-    bool is_awaited = false;  ///< by later additions (AdditionOrder)
+    bool silent = false;       ///< CLIENT REPLY OFF or SKIP: the reply is dropped
+    bool is_follower = false;  ///< see ClientConnection::AfterEarlierCommands
+    bool is_awaited = false;   ///< by later additions (AdditionOrder)
   };
 
   bool empty() const { return size_ == 0; }
@@ -41,7 +42,7 @@ class ReplyQueue {
   uint64_t Push() {
     if (size_ == ring_.size()) Grow();
     Place& place = ring_[(first_ + size_) & (ring_.size() - 1)];
-    place.done = place.silent = place.is_awaited = false;
+    place.done = place.silent = place.is_follower = place.is_awaited = false;
     place.command = nullptr;
     place.request = {};
     place.preview.Clear();
