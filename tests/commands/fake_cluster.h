@@ -76,6 +76,8 @@ class FakeCluster final : public replication::RequestRouter, public ClusterAcces
   types::TestSlot& slot(SlotId slot);
   /// Advances the clock, and runs the timers that fire and all the work that they cause.
   void Advance(uint64_t ms);
+  /// The same, but runs nothing.
+  void AdvanceClock(uint64_t ms) { now_ms_ += ms; }
 
   SessionOptions session;
   uint32_t feature_level = kCurrentFeatureLevel;  ///< as the entry node sees it

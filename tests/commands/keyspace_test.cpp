@@ -151,6 +151,18 @@ TEST(FlushTest, FlushDbReadsALargeSlotToWaitForItsSlices) {
   }
 }
 
+TEST(FlushTest, TakesMoreSlotsAtOnceOnlyWhileTheyAreQuick) {
+  for (const uint64_t delay_ms : {0, 20}) {
+    FakeCluster cluster;
+    for (const std::string& tag : KeysOfDistinctSlots("tag", 100)) {
+      for (int i = 0; i < 128; ++i) cluster.Run({"set", "{" + tag + "}" + std::to_string(i), "v"});
+    }
+    cluster.on_run = [&](const replication::Request&) { cluster.AdvanceClock(delay_ms); };
+    EXPECT_EQ(cluster.Run({"flushall"}), "+OK\r\n");
+    EXPECT_EQ(cluster.in_flight_max(), delay_ms == 0 ? 38u : 6u);
+  }
+}
+
 TEST(FlushTest, FlushDbOfManyCollectionsLeavesOtherDatabases) {
   FakeCluster cluster;
   for (const int flushed : {0, 2, 1}) {

@@ -144,6 +144,16 @@ TEST(ScanTest, PagesAreAboutAsLongAsCountSays) {
   }
 }
 
+TEST(ScanTest, NextCallAsksEnoughSlotsAtOnce) {
+  FakeCluster cluster;
+  for (int i = 0; i < 16'000; ++i) cluster.Run({"set", "key" + std::to_string(i), "v"});
+  const std::string cursor = ParsePage(cluster.Run({"scan", "0", "COUNT", "100"})).cursor;
+  cluster.ClearLog();
+  cluster.ForgetInFlightMax();
+  EXPECT_GE(ParsePage(cluster.Run({"scan", cursor})).keys.size(), 10u);
+  EXPECT_EQ(cluster.in_flight_max(), cluster.log().size());
+}
+
 TEST(ScanTest, LargeSlotsAreCutIntoPages) {
   FakeCluster cluster;
   for (int i = 0; i < 500; ++i) cluster.Run({"set", "{big}" + std::to_string(i), "v"});

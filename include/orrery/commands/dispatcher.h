@@ -44,6 +44,8 @@ struct DispatchEnvironment {
   /// about 64 keys still take one round.
   static constexpr size_t kExpectedValueBytesMax = size_t{64} << 10;
   size_t expected_value_bytes = kExpectedValueBytesMax;
+  /// The keys in each slot that the latest SCAN has visited.
+  double scanned_keys_per_slot = 5;
 
   bool HasTransactions() const { return transactions != nullptr && transactions->available(); }
   /// A pseudorandom number (splitmix64). The same seed gives the same sequence.

@@ -10,6 +10,7 @@ void ScanOperation::Start(ScanPosition position, ScanQuery query, std::optional<
   only_slot_ = only_slot ? only_slot : SlotOfPattern(query.pattern);
   start_ = position_ = position;
   query_ = std::move(query);
+  first_round_ = SlotsOfFirstRound();
   survey_query_ = VisibleSurveyOf(session(), environment().cluster);
   if (only_slot_) survey_query_.skipped |= std::bitset<kSlotCount>().set().reset(*only_slot_);
   // Even if no slot is left to ask, the reply must come after Start has returned.
@@ -55,9 +56,16 @@ size_t ScanOperation::SlotsExpected() const {
   return examined_ == 0 ? kSlotCount : static_cast<size_t>((left * visited_ + examined_ - 1) / examined_);
 }
 
+// A few slots too many cost less than a second round.
+size_t ScanOperation::SlotsOfFirstRound() {
+  constexpr double kMargin = 1.5;
+  const double slots = kMargin * static_cast<double>(query_.count) / environment().scanned_keys_per_slot;
+  return 1 + static_cast<size_t>(std::min<double>(slots, kFirstRoundMax - 1));
+}
+
 /// Picks the slots for the next round.
 std::vector<SlotId> ScanOperation::SlotsOfRound() const {
-  size_t wanted = kFirstRound;
+  size_t wanted = first_round_;
   if (position_.order > 0) {
     wanted = 1;  // the rest of a large slot, which may well be enough
   } else if (visited_ > 0) {
@@ -94,8 +102,8 @@ void ScanOperation::OnPage(size_t index, std::string reply) {
 void ScanOperation::OnRoundDone() {
   for (size_t i = 0; i < round_.size(); ++i) {
     if (!TakePage(replies_[i], round_[i])) return;
-    // This slot has more pages, so discard the replies of later slots and ask them again later.
-    if (position_.order > 0) break;
+    // If this slot has more pages, or we have far too many keys, the later slots are asked again later.
+    if (position_.order > 0 || examined_ / 2 >= query_.count) break;
   }
   NextRound();
 }
@@ -117,6 +125,8 @@ bool ScanOperation::TakePage(const std::string& reply, SlotId slot) {
 }
 
 void ScanOperation::FinishScan() {
+  if (examined_ > 0)
+    environment().scanned_keys_per_slot = static_cast<double>(examined_) / static_cast<double>(visited_);
   std::string reply;
   resp::ReplyWriter writer(&reply, protocol());
   writer.Array(2);

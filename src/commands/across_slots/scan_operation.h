@@ -27,7 +27,8 @@ class ScanOperation final : public Operation {
  private:
   /// The most slots to visit in one call, when it is unknown which are empty.
   static constexpr size_t kVisitedMax = 4096;
-  static constexpr size_t kFirstRound = 4;
+  /// This database may have much larger slots than the one that was scanned last.
+  static constexpr size_t kFirstRoundMax = 32;
   /// The number of slots to visit before a survey. Fewer may be empty by chance.
   static constexpr size_t kVisitedBeforeSurvey = 12;
   /// A survey costs about as much as visiting this many slots.
@@ -36,6 +37,7 @@ class ScanOperation final : public Operation {
   void NextRound();
   bool EnoughDone() const;
   bool CursorAdvanced() const;
+  size_t SlotsOfFirstRound();
   size_t SlotsExpected() const;
   std::vector<SlotId> SlotsOfRound() const;
   void AskSlot(size_t index);
@@ -54,6 +56,7 @@ class ScanOperation final : public Operation {
   std::optional<KeySurvey> survey_;
   std::vector<SlotId> round_;
   std::vector<std::string> replies_;  ///< for the current round
+  size_t first_round_ = 0;            ///< its number of slots
   size_t missing_ = 0;
   size_t visited_ = 0;
   uint64_t examined_ = 0;

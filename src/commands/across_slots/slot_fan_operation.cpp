@@ -130,7 +130,8 @@ void FlushOperation::Start(bool all_databases) {
   environment().cluster.SurveyKeys(Query(), [self = shared_from_this(), this](const KeySurvey& survey) {
     NoteOlderFlush(survey);
     awaits_slices_ = !all_databases_ && !environment().is_in_transaction && MayHaveLargeSlots(survey);
-    VisitAll(SlotsWithKeys(survey), SlotsFlushedAtOnce(survey));
+    least_at_once_ = SlotsFlushedAtOnce(survey);
+    VisitAll(SlotsWithKeys(survey), least_at_once_);
   });
 }
 
@@ -162,22 +163,34 @@ void FlushOperation::AllDone() {
 void FlushOperation::Visit(SlotId slot) {
   replication::Request request = NewRequest(slot);
   BuildFlush(all_databases_, &request);
-  Submit(std::move(request), [this, slot](replication::Response response) {
+  const uint64_t begun_ms = environment().cluster.WallMs();
+  Submit(std::move(request), [this, slot, begun_ms](replication::Response response) {
     std::string reply = TakeReply(std::move(response));
     if (MayHaveWritten(reply)) NoteWrite();
     if (IsError(reply)) return SlotFailed(slot, std::move(reply));
-    awaits_slices_ ? AwaitSlices(slot) : SlotDone(slot);
+    awaits_slices_ ? AwaitSlices(slot, begun_ms) : OnFlushed(slot, begun_ms);
   });
 }
 
 // A large slot replies before its keys are gone, but a read waits for that. Without it, all slots would soon
 // be occupied at once. The flush has succeeded, whatever the read returns.
-void FlushOperation::AwaitSlices(SlotId slot) {
+void FlushOperation::AwaitSlices(SlotId slot, uint64_t begun_ms) {
   replication::Request request = NewRequest(slot);
   ScanQuery one_key;
   one_key.count = 1;
   BuildScan(one_key, &request);
-  Submit(std::move(request), [this, slot](const replication::Response&) { SlotDone(slot); });
+  Submit(std::move(request),
+         [this, slot, begun_ms](const replication::Response&) { OnFlushed(slot, begun_ms); });
+}
+
+// On a real network, most slots in flight are on their way. While ours are quick, so are other requests.
+void FlushOperation::OnFlushed(SlotId slot, uint64_t begun_ms) {
+  constexpr uint64_t kQuickMs = 12;
+  constexpr size_t kMoreMax = 32;
+  const bool was_quick = environment().cluster.WallMs() < begun_ms + kQuickMs;
+  more_at_once_ = was_quick ? std::min(more_at_once_ + 1, kMoreMax) : more_at_once_ / 2;
+  SetAtOnce(least_at_once_ + more_at_once_);
+  SlotDone(slot);
 }
 
 }  // namespace orrery::commands

@@ -24,6 +24,7 @@ class SlotFanOperation : public Operation {
   void SlotFailed(SlotId slot, std::string error);
   /// Records that a slot may have changed. Any error then means that the outcome is unknown.
   void NoteWrite() { has_written_ = true; }
+  void SetAtOnce(size_t slots) { at_once_ = slots; }
   /// Starts no more visits.
   void SkipRest() { next_ = slots_.size(); }
   /// Called when all slots have succeeded. Must finish the operation.
@@ -88,10 +89,13 @@ class FlushOperation final : public SlotFanOperation {
  private:
   SurveyQuery Query();
   void NoteOlderFlush(const KeySurvey& survey);
-  void AwaitSlices(SlotId slot);
+  void AwaitSlices(SlotId slot, uint64_t begun_ms);
+  void OnFlushed(SlotId slot, uint64_t begun_ms);
 
   std::shared_ptr<const RunningFlush> running_;
   causality::HybridTime begun_ = 0;
+  size_t least_at_once_ = 0;
+  size_t more_at_once_ = 0;
   bool has_older_flush_ = false;
   bool all_databases_ = false;
   bool awaits_slices_ = false;
