@@ -64,6 +64,7 @@ void Evictor::Configure() {
     pool_.clear();
     survey_until_us_ = 0;
   }
+  if (!before.policy.evicts()) own_slots_checked_ms_ = context_.clock->WallMs();
   meter_.Configure(settings_);
   if (is_on()) return Measure();
   own_slots_.reset();
@@ -204,15 +205,19 @@ void Evictor::Tick() {
 
 // ---- where we can evict ----
 
+// A slot has become ours since the last check. With a later time, its unread keys would seem more recent than
+// those that clients have read meanwhile.
 void Evictor::FindOwnSlots() {
+  const uint64_t now_ms = context_.clock->WallMs();
+  uint64_t since_ms = std::exchange(own_slots_checked_ms_, now_ms);
+  if (ORRERY_MUTATION("slots-taken-over-when-noticed")) since_ms = now_ms;
   const uint64_t changes = context_.placements.changes();
   const bool have_placements_changed = std::exchange(placement_changes_, changes) != changes;
   if (!std::exchange(are_own_slots_stale_, false) && !have_placements_changed) return;
-  const uint64_t now_ms = context_.clock->WallMs();
   for (size_t i = context_.options.loop_index; i < kSlotCount; i += context_.options.loop_count) {
     const auto slot = static_cast<SlotId>(i);
     const bool is_ours = context_.InService(slot) && CoordinatorInReach(context_, slot) == context_.self.node;
-    if (is_ours != own_slots_[slot]) parts_.victims->SetCoordinated(slot, is_ours, now_ms);
+    if (is_ours != own_slots_[slot]) parts_.victims->SetCoordinated(slot, is_ours, since_ms);
     own_slots_[slot] = is_ours;
   }
 }

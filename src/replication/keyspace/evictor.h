@@ -113,6 +113,7 @@ class Evictor {
   uint64_t cost_in_flight_ = 0;  ///< of the evictions that began in this tick
 
   std::bitset<kSlotCount> own_slots_;  ///< those that we coordinate as a home
+  uint64_t own_slots_checked_ms_ = 0;
   bool are_own_slots_stale_ = true;
   uint64_t placement_changes_ = 0;
   uint64_t survey_until_us_ = 0;

@@ -90,6 +90,21 @@ TEST(EvictionScenario, CoordinatorEvictsForAnotherHomeThatIsFull) {
   s.Settle();
 }
 
+// Regression: the unread keys counted as used at the next tick, so the one that was read went first.
+TEST(EvictionScenario, KeyThatIsReadRightAfterThePolicyIsSetStays) {
+  Cache s;
+  s.RunFor(kNoticedUs);
+  s.Fill(s.home(0), 0, 30);
+  s.Configure("allkeys-lru", "0");
+  s.RunFor(2000);
+  EXPECT_EQ(s.At(s.home(0), {"STRLEN", s.Name(0)}), ":1000\r\n");
+  s.RunFor(kNoticedUs);
+  s.Configure("allkeys-lru", "15000");
+  s.RunFor(kNoticedUs);
+  EXPECT_LE(s.BytesAt(s.home(0)), 15'000u);
+  EXPECT_EQ(s.At(s.home(0), {"EXISTS", s.Name(0)}), ":1\r\n");
+}
+
 TEST(EvictionScenario, BothSidesFreeSpaceAndAConcurrentWriteSurvives) {
   Cache s;
   s.Configure("allkeys-lru", "10000");
