@@ -101,6 +101,19 @@ TEST(PipelineTest, WritesWithTinyRepliesStartAtOnceUpToTheWidestWindow) {
   EXPECT_EQ(server.runners[0]->max_waiting, 1024u);
 }
 
+TEST(PipelineTest, PopsThatHaveFoundNothingStillStartFewAtOnce) {
+  TestServer server("", 1);
+  TestClient client(server.port());
+  client.Ask("lpop queue");
+  server.Hold("lpop");
+  std::string bytes;
+  for (int i = 0; i < 100; ++i) bytes += TestClient::Encode("lpop queue");
+  client.Send(bytes);
+  ASSERT_TRUE(TestServer::Until([&] { return server.runners[0]->waiting >= 16; }));
+  server.OnEveryLoop([&](size_t) { EXPECT_LT(server.runners[0]->waiting, 32u); });
+  server.Release();
+}
+
 // Commands that change or inspect the node run in order with the client's other commands.
 
 TEST(PipelineOrderTest, LaterCommandsSeeChangedSettings) {

@@ -16,10 +16,13 @@ constexpr int kPipelineTurns = 16;
 
 }  // namespace
 
-// A read that has found little may find much next time. A write usually gets a status, a number or an ID.
+// A read, a pop or a move that has found little may find much next time. A command that adds data usually
+// gets a status, a number or an ID.
 bool ClientConnection::GetsTinyReplies(const CommandEntry& entry) const {
   constexpr size_t kTinyBytes = 32;
-  const size_t bytes = entry.Has(commands::kWrite) ? reply_guess_.BytesFor(entry.id) : 0;
+  if (entry.pipeline_role == PipelineRole::kNone || entry.spec->moves != commands::MoveKind::kNone)
+    return false;
+  const size_t bytes = reply_guess_.BytesFor(entry.id);
   return bytes > 0 && bytes <= kTinyBytes;
 }
 
