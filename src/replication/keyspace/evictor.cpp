@@ -23,6 +23,7 @@ constexpr size_t kEvictionsInFlightMax = 2048;
 constexpr uint64_t kSamplesPerVisit = 32;
 constexpr size_t kPoolSize = 16;
 constexpr uint64_t kSurveyLifeUs = 100'000;
+constexpr uint64_t kKeysPerVictimOfASurvey = 8;
 constexpr int kTicksPerStandingPeriod = 2;
 
 // The reply is the number of victims that have stayed.
@@ -227,6 +228,7 @@ void Evictor::SurveyIfStale() {
   const uint64_t now_us = context_.clock->MonotonicUs();
   if (now_us < survey_until_us_ && !are_own_slots_stale_) return;
   survey_until_us_ = now_us + kSurveyLifeUs;
+  surveyed_keys_ = evicted_since_survey_ = 0;
   FindOwnSlots();
   for (auto& [node, home] : homes_) {
     home.slots.clear();
@@ -236,6 +238,7 @@ void Evictor::SurveyIfStale() {
     const auto slot = static_cast<SlotId>(i);
     const uint64_t keys = own_slots_[slot] ? parts_.victims->EvictableIn(slot) : 0;
     if (keys == 0) continue;
+    surveyed_keys_ += keys;
     ForHomes(context_.Homes(slot), [&](Home* home) {
       const uint64_t before = home->slots.empty() ? 0 : home->slots.back().weights;
       home->slots.push_back({slot, before + (keys + kSamplesPerVisit - 1) / kSamplesPerVisit});
@@ -298,6 +301,12 @@ void Evictor::PayDebts() {
     if (victims.empty()) most_owed->second.Pay(most_owed->second.debt);
   }
   is_resting_ = victims.empty();
+  // New keys of a small cache are in slots that the survey lacks. Soon only the hot keys would be left to
+  // choose.
+  evicted_since_survey_ += victims.size();
+  if (evicted_since_survey_ > surveyed_keys_ / kKeysPerVictimOfASurvey &&
+      !ORRERY_MUTATION("surveys-outlive-their-keys"))
+    survey_until_us_ = 0;
   std::ranges::stable_sort(victims, {}, &Victim::slot);
   for (auto first = victims.begin(); first != victims.end();) {
     const auto end =

@@ -117,6 +117,8 @@ class Evictor {
   bool are_own_slots_stale_ = true;
   uint64_t placement_changes_ = 0;
   uint64_t survey_until_us_ = 0;
+  uint64_t surveyed_keys_ = 0;
+  uint64_t evicted_since_survey_ = 0;
 
   std::vector<Victim> pool_;                               ///< the best of the samples so far
   std::multimap<SlotId, const PendingRequest*> evicting_;  ///< the evictions in flight, the oldest first

@@ -105,6 +105,26 @@ TEST(EvictionScenario, KeyThatIsReadRightAfterThePolicyIsSetStays) {
   EXPECT_EQ(s.At(s.home(0), {"EXISTS", s.Name(0)}), ":1\r\n");
 }
 
+// Regression: for 100 ms, victims came only from the slots that had keys before.
+TEST(EvictionScenario, HotKeyOutlastsAFloodOfNewSlots) {
+  Options options = Cache::ThreeNodes();
+  options.slots = 300;
+  options.keys_per_slot = 1;
+  options.kinds = "a";
+  Cache s(options);
+  s.Configure("allkeys-lru", "60000");
+  s.RunFor(kNoticedUs);
+  s.Fill(0, 0, 1);
+  for (size_t i = 1; i < options.slots; ++i) {
+    s.Send(0, {"SET", s.cluster().KeysOf(s.cluster().slots()[i])[0] + ":cold", kCachedValue});
+    if (i % 15 == 0) s.Send(0, {"STRLEN", s.Name(0)});
+    s.RunFor(300);
+  }
+  s.RunFor(kNoticedUs);
+  EXPECT_LE(s.BytesAt(0), 60'000u);
+  EXPECT_EQ(s.At(0, {"EXISTS", s.Name(0)}), ":1\r\n");
+}
+
 TEST(EvictionScenario, BothSidesFreeSpaceAndAConcurrentWriteSurvives) {
   Cache s;
   s.Configure("allkeys-lru", "10000");

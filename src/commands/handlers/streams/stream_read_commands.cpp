@@ -174,7 +174,7 @@ std::optional<StreamNews> NewsForGroup(const replication::Request& request, std:
   const types::GroupCursor cursor(key, awaited.part);
   if (!cursor.exists()) return StreamNews::kGroupGone;
   if (!cursor.HasDue()) return std::nullopt;
-  // A wrong count only wakes consumers in vain, or one after the other.
+  // A wrong count only wakes too many consumers, or one after the other.
   const bool is_left = request.MayTake(condition, awaited, cursor.LagByCounters().value_or(1));
   return is_left ? std::optional(StreamNews::kEntries) : std::nullopt;
 }
