@@ -33,7 +33,7 @@ class KeyUsage {
   const replication::EvictionSettings& settings() const { return settings_; }
   bool counts_frequency() const { return settings_.policy.order == replication::EvictionPolicy::Order::kLfu; }
   /// See replication::VictimSource.
-  void SetCoordinated(SlotId slot, bool is_ours, uint64_t now_ms);
+  void SetCoordinated(SlotId slot, bool is_ours, uint64_t since_ms);
 
   // A key is named by its storage::KeyPrefix, or by any of its row keys.
 

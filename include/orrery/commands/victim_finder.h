@@ -19,8 +19,8 @@ class VictimFinder final : public replication::VictimSource {
       : executor_(*executor), census_(*census), usage_(census, usage_bytes_max) {}
 
   void Configure(const replication::EvictionSettings& settings) override;
-  void SetCoordinated(SlotId slot, bool is_ours, uint64_t now_ms) override {
-    usage_.SetCoordinated(slot, is_ours, now_ms);
+  void SetCoordinated(SlotId slot, bool is_ours, uint64_t since_ms) override {
+    usage_.SetCoordinated(slot, is_ours, since_ms);
   }
   uint64_t EvictableIn(SlotId slot) const override { return EvictableOf(census_.InSlot(slot)); }
   replication::KeyTally CountKeys() const override {

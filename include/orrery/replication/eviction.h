@@ -39,7 +39,7 @@ class VictimSource {
   /// The settings that are in force from now on.
   virtual void Configure(const EvictionSettings& settings) = 0;
   /// This node begins or ceases to coordinate the slot, and thus to see its reads.
-  virtual void SetCoordinated(SlotId slot, bool is_ours, uint64_t now_ms) = 0;
+  virtual void SetCoordinated(SlotId slot, bool is_ours, uint64_t since_ms) = 0;
 
   /// Of all slots of the loop.
   virtual KeyTally CountKeys() const = 0;

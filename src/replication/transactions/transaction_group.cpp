@@ -56,7 +56,7 @@ class TransactionGroup::Body final : public TransactionBody {
       : group_(std::move(group)), attempt_(*attempt) {}
 
   void Start() override {
-    group_->TakeLatecomers();  // only now, because no member may run at an instant before its arrival
+    group_->TakeLatecomers();  // no later, because no member may run at an instant before its arrival
     if (!group_->is_dissolved_) return Continue();
     has_ended_ = true;
     attempt_.Abort({});

@@ -28,8 +28,8 @@ void KeyUsage::Configure(const replication::EvictionSettings& settings) {
   entries_ = 0;
 }
 
-void KeyUsage::SetCoordinated(SlotId slot, bool is_ours, uint64_t now_ms) {
-  slots_[slot].ours_since_ms = now_ms;
+void KeyUsage::SetCoordinated(SlotId slot, bool is_ours, uint64_t since_ms) {
+  slots_[slot].ours_since_ms = since_ms;
   if (!is_ours) entries_ -= std::exchange(slots_[slot].entries, {}).size();
 }
 
