@@ -70,13 +70,17 @@ TEST(PipelineTest, TakesAWholePipelineBeforeTheFirstReplyIsRead) {
   }
 }
 
+std::string Repeated(const std::string& command, int times) {
+  std::string bytes;
+  for (int i = 0; i < times; ++i) bytes += TestClient::Encode(command);
+  return bytes;
+}
+
 TEST(PipelineTest, WindowBoundsWhatIsUnderWay) {
   TestServer server("", 1);
   server.Hold("get");
   TestClient client(server.port());
-  std::string bytes;
-  for (int i = 0; i < 5000; ++i) bytes += TestClient::Encode("get k");
-  client.Send(bytes);
+  client.Send(Repeated("get k", 5000));
   // The reply sizes are still unknown.
   ASSERT_TRUE(TestServer::Until([&] { return server.runners[0]->waiting >= 16; }));
   server.OnEveryLoop([&](size_t) { EXPECT_EQ(server.runners[0]->waiting, 16u); });
@@ -92,9 +96,7 @@ TEST(PipelineTest, WritesWithTinyRepliesStartAtOnceUpToTheWidestWindow) {
   TestClient client(server.port());
   ASSERT_EQ(client.Ask("set k v"), "OK");
   server.Hold("set");
-  std::string bytes;
-  for (int i = 0; i < 2000; ++i) bytes += TestClient::Encode("set k v");
-  client.Send(bytes);
+  client.Send(Repeated("set k v", 2000));
   ASSERT_TRUE(TestServer::Until([&] { return server.runners[0]->waiting >= 1024; }));
   server.Release();
   for (int i = 0; i < 2000; ++i) ASSERT_EQ(client.Reply(), "OK");
@@ -106,9 +108,7 @@ TEST(PipelineTest, PopsThatHaveFoundNothingStillStartFewAtOnce) {
   TestClient client(server.port());
   client.Ask("lpop queue");
   server.Hold("lpop");
-  std::string bytes;
-  for (int i = 0; i < 100; ++i) bytes += TestClient::Encode("lpop queue");
-  client.Send(bytes);
+  client.Send(Repeated("lpop queue", 100));
   ASSERT_TRUE(TestServer::Until([&] { return server.runners[0]->waiting >= 16; }));
   server.OnEveryLoop([&](size_t) { EXPECT_LT(server.runners[0]->waiting, 32u); });
   server.Release();
