@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "commands/across_slots/split_operation.h"
 #include "commands/batches/batch_requests.h"
 #include "orrery/base/marks.h"
 
@@ -139,7 +140,7 @@ size_t HeldBatch::EndOfRound() const {
     if (statement.script) break;
     const auto args = ViewsOf(statement.args);
     const bool is_split = !Dispatcher::SoleSlot(*statement.spec, args);
-    if (is_split && !TakesOneRound(*statement.spec, args)) break;
+    if (is_split && !SplitOperation::IsOneRoundInTransaction(*statement.spec, args)) break;
     requests += is_split ? statement.args.size() : 1;  // at most
     words += statement.args.size();
     bytes += statement.args.bytes();
