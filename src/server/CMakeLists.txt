@@ -35,7 +35,7 @@ orrery_module(server
     sentinel/sentinel_map.cpp sentinel/sentinel_replies.cpp sentinel/sentinel_watch.cpp
     worker/command_checks.cpp worker/sampler.cpp worker/script_hooks.cpp worker/script_kill.cpp worker/server.cpp
     worker/server_call.cpp worker/worker.cpp worker/client_review.cpp worker/user_editor.cpp worker/node_totals.cpp
-    worker/catalog_catch_up.cpp
+    worker/catalog_catch_up.cpp worker/pipeline_checks.cpp
     export/export_operation.cpp export/export_walk.cpp export/spool_file.cpp
     export/backup_file.cpp export/backup_rule.cpp export/backups.cpp export/cluster_export.cpp
     export/dump_file.cpp export/file_exporter.cpp export/rdb_file.cpp

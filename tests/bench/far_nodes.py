@@ -8,7 +8,7 @@ import os
 import selectors
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import partial
 
 import systems
@@ -65,7 +65,8 @@ class FarCluster(cluster.Cluster):
 
 
 @contextlib.contextmanager
-def running(program: str, threads: int, round_trip_seconds: float) -> Iterator[systems.System]:
+def running(program: str, threads: int, round_trip_seconds: float,
+            settings: Sequence[str] = ()) -> Iterator[systems.System]:
     ports = processes.free_ports(NODES)
     FarCluster.hidden_ports = processes.free_ports(NODES)
     peer_ports = {port + processes.PEER_PORT_OFFSET: hidden for port, hidden in zip(ports, FarCluster.hidden_ports)}
@@ -73,7 +74,8 @@ def running(program: str, threads: int, round_trip_seconds: float) -> Iterator[s
                                                             daemon=True)
     relaying.start()
     try:
-        nodes = FarCluster.create(NODES, ["--threads", str(threads)], ports=ports, program=program, defaults=[])
+        nodes = FarCluster.create(NODES, ["--threads", str(threads), *settings], ports=ports, program=program,
+                                  defaults=[])
         with nodes.closing():
             yield systems.System("far nodes", nodes.ports, [nodes.pid(node) for node in range(NODES)])
     finally:

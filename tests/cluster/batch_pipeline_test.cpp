@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <random>
 #include <set>
 
 #include "cluster/processes.h"
@@ -192,6 +193,56 @@ TEST_P(PipelinedScriptsTest, AKillWaitsForAScriptThatRunsAtItsCoordinator) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Slots, PipelinedScriptsTest, testing::Values("{q}", "q"));
+
+using Commands = std::vector<std::vector<std::string>>;
+
+/// Plain commands, scripts, transactions and commands over several slots. Each reply depends on the order.
+Commands MixedJobs(unsigned seed, unsigned keys) {
+  constexpr int kJobs = 400;
+  const std::string append = "return redis.call('append', KEYS[1], ARGV[1])";
+  const std::string copy =
+      "redis.call('append', KEYS[2], ARGV[1]) return redis.call('getset', KEYS[1], ARGV[1])";
+  const std::string undeclared = "return redis.call('getset', ARGV[1], ARGV[2])";
+  std::mt19937 random(seed);
+  Commands commands;
+  for (int i = 0; i < kJobs; ++i) {
+    const auto key = [&] { return "k" + std::to_string(random() % keys); };
+    const std::string a = key(), b = key(), value = std::to_string(i);
+    const std::vector<Commands> jobs = {
+        {{"GET", a}},
+        {{"GETSET", a, value}},
+        {{"MGET", a, b}},
+        {{"DEL", a, b}},
+        {{"MSET", a, value, b, value}},
+        {{"RENAME", a, b}},
+        {{"EVAL", append, "1", a, value}},
+        {{"EVAL", copy, "2", a, b, value}},
+        {{"MULTI"}, {"GETSET", a, value}, {"EXEC"}},
+        {{"MULTI"}, {"GETSET", a, value}, {"APPEND", b, value}, {"EXEC"}},
+        {{"PUBLISH", "news", value}},
+        i % 8 == 0 ? Commands{{"EVAL", undeclared, "1", a, b, value}} : Commands{{"STRLEN", b}}};
+    // Jobs of one kind often come in a row.
+    commands.append_range(jobs[(random() % 2 == 0 ? random() : seed + i / 20) % jobs.size()]);
+  }
+  return commands;
+}
+
+TEST(MixedPipelineTest, GetsTheRepliesOfSingleCommands) {
+  Processes nodes(3, {});
+  ASSERT_TRUE(nodes.WaitUntilServing());
+  Client single = nodes.ClientOf(0), pipelined = nodes.ClientOf(0);
+  ASSERT_EQ(single.Run({"SELECT", "1"}), "OK");
+  unsigned seed = 0;
+  for (const char* setting : {"none", "additions"}) {
+    ASSERT_EQ(single.Run({"CONFIG", "SET", "ordered-pipelines", setting}), "OK");
+    for (const unsigned keys : {2, 8, 30, 200}) {
+      const Commands commands = MixedJobs(++seed, keys);
+      for (const auto& command : commands) ASSERT_TRUE(pipelined.Send(command));
+      for (size_t i = 0; i < commands.size(); ++i)
+        ASSERT_EQ(pipelined.Receive(), single.Run(commands[i])) << "seed " << seed << ", command " << i;
+    }
+  }
+}
 
 }  // namespace
 }  // namespace orrery::cluster

@@ -9,6 +9,8 @@ namespace orrery::server {
 namespace {
 
 using testing::ElementsAre;
+using Confined = BatchPipeline::Confined;
+using enum BatchPipeline::Confined;
 
 class BatchPipelineTest : public testing::Test, private CommandRunner {
  protected:
@@ -17,20 +19,21 @@ class BatchPipelineTest : public testing::Test, private CommandRunner {
     Done done;
   };
 
-  void Add(const std::vector<std::string>& keys, bool is_confined = false) {
+  void Add(const std::vector<std::string>& keys, Confined confined = kNever) {
     commands::Statement statement{.args = replication::Arguments{"EVAL", "", std::to_string(keys.size())}};
     statement.script = std::make_shared<commands::Script>();
     for (const std::string& key : keys) statement.args.Append(key);
-    pipeline_->AddScript(std::move(statement), is_confined, {},
+    pipeline_->AddScript(std::move(statement), confined, {},
                          [this](std::string reply) { replies_.push_back(std::move(reply)); });
   }
-  void AddTransaction(const std::vector<std::string>& keys, std::string_view command = "INCR") {
+  void AddTransaction(const std::vector<std::string>& keys, std::string_view command = "INCR",
+                      Confined confined = kNever) {
     std::vector<commands::Statement> statements;
     statements.reserve(keys.size());
     for (const std::string& key : keys)
       statements.push_back({.spec = commands::CommandTable::Get().Find(command),
                             .args = replication::Arguments{command, key}});
-    pipeline_->AddTransaction(std::move(statements), {},
+    pipeline_->AddTransaction(std::move(statements), confined, {},
                               [this](std::string reply) { replies_.push_back(std::move(reply)); });
   }
   /// Ends the only running batch, and returns how many statements it had.
@@ -105,7 +108,7 @@ TEST_F(BatchPipelineTest, OnlyNeighboursWithTheSameSlotsShareATransaction) {
 
 // Regression: after the first repeated slot, all later scripts ran one by one.
 TEST_F(BatchPipelineTest, AConfinedScriptWaitsOnlyForItsOwnSlot) {
-  for (const char* key : {"a", "b", "{a}1", "c"}) Add({key}, /*is_confined=*/true);
+  for (const char* key : {"a", "b", "{a}1", "c"}) Add({key}, kIfOneSlot);
   EXPECT_THAT(RunningKeys(), ElementsAre("a", "b", "c"));
   AnswerOldest(":1\r\n");
   EXPECT_THAT(RunningKeys(), ElementsAre("b", "c", "{a}1"));
@@ -115,17 +118,61 @@ TEST_F(BatchPipelineTest, AConfinedScriptWaitsOnlyForItsOwnSlot) {
 }
 
 TEST_F(BatchPipelineTest, ManyConfinedScriptsOfOneSlotAreGatheredInOrder) {
-  for (const char* key : {"a", "b", "{a}1", "{b}1", "{a}2", "{b}2", "{a}3"}) Add({key}, /*is_confined=*/true);
-  for (int i = 0; i < 2; ++i) AnswerOldest(":0\r\n");
-  EXPECT_THAT(RunningKeys(), ElementsAre("{a}1", "{a}2", "{a}3"));
-  Answer("*3\r\n:1\r\n:2\r\n:3\r\n");
+  for (const char* key : {"a", "b", "{a}1", "{b}1", "{a}2", "{b}2", "{a}3"}) Add({key}, kIfOneSlot);
+  AnswerOldest(":0\r\n");
+  EXPECT_THAT(RunningKeys(), ElementsAre("b", "{a}1", "{a}2", "{a}3"));
+  AnswerOldest(":0\r\n");
+  EXPECT_EQ(AnswerOldest("*3\r\n:1\r\n:2\r\n:3\r\n"), 3u);
   EXPECT_THAT(RunningKeys(), ElementsAre("{b}1", "{b}2"));
   Answer("*2\r\n:1\r\n:2\r\n");
   EXPECT_TRUE(pipeline_->empty());
 }
 
+TEST_F(BatchPipelineTest, NothingOvertakesAWaitingMemberInAnyOfItsSlots) {
+  for (const auto& keys : std::vector<std::vector<std::string>>{{"a"}, {"{a}1", "b"}, {"{b}1"}, {"c", "d"}})
+    Add(keys, kIfFewSlots);
+  EXPECT_THAT(RunningKeys(), ElementsAre("a", "c"));
+  AnswerOldest(":1\r\n");
+  EXPECT_THAT(RunningKeys(), ElementsAre("c", "{a}1"));
+  for (int i = 0; i < 2; ++i) AnswerOldest(":1\r\n");
+  EXPECT_THAT(RunningKeys(), ElementsAre("{b}1"));
+}
+
+TEST_F(BatchPipelineTest, AGroupLeavesOutWhatWaitsForAnotherSlot) {
+  for (const auto& keys : std::vector<std::vector<std::string>>{
+           {"q", "a"}, {"b"}, {"{q}1", "c"}, {"{q}2", "d"}, {"{q}3", "{b}1"}, {"{q}4", "e"}})
+    Add(keys, kIfFewSlots);
+  AnswerOldest(":1\r\n");
+  EXPECT_THAT(RunningKeys(), ElementsAre("b", "{q}1", "{q}2"));
+}
+
+TEST_F(BatchPipelineTest, TheRestOfAGroupKeepsItsPlaceWhileOthersRun) {
+  for (const char* key : {"a", "b", "{a}1", "{a}2"}) Add({key}, kIfOneSlot);
+  AnswerOldest(":1\r\n");
+  Add({"{a}3"}, kIfOneSlot);
+  std::swap(started_.at(0), started_.at(1));
+  AnswerOldest("*1\r\n:1\r\n");
+  EXPECT_THAT(RunningKeys(), ElementsAre("b", "{a}2", "{a}3"));
+}
+
+TEST_F(BatchPipelineTest, TransactionsOverlapUnlessTheyMayTouchOtherKeys) {
+  AddTransaction({"a", "b"}, "INCR", kIfFewSlots);
+  AddTransaction({"c"}, "INCR", kIfFewSlots);
+  AddTransaction({"d"}, "SORT", kIfFewSlots);
+  EXPECT_EQ(started_.size(), 2u);
+}
+
+TEST_F(BatchPipelineTest, WhatACommandHasOvertakenRunsAlthoughTheClientIsGone) {
+  for (const char* key : {"a", "{a}1"}) Add({key}, kIfOneSlot);
+  pipeline_->OnOvertaken();
+  Add({"{a}2"}, kIfOneSlot);
+  pipeline_->Abandon();
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(Answer(":1\r\n"), 1u);
+  EXPECT_THAT(replies_, ElementsAre(":1\r\n", ":1\r\n", ""));
+}
+
 TEST_F(BatchPipelineTest, AClientThatIsGoneLeavesNoHoleInItsPipeline) {
-  for (const char* key : {"a", "{a}1", "b", "{a}2"}) Add({key}, /*is_confined=*/true);
+  for (const char* key : {"a", "{a}1", "b", "{a}2"}) Add({key}, kIfOneSlot);
   pipeline_->Abandon();
   for (int i = 0; i < 2; ++i) AnswerOldest(":1\r\n");
   EXPECT_THAT(RunningKeys(), ElementsAre("{a}1"));
@@ -143,7 +190,7 @@ TEST_F(BatchPipelineTest, MembersOfAClosedClientThatTheirBatchHasLeftOutDoNotSta
 }
 
 TEST_F(BatchPipelineTest, APauseHoldsAWaitingConfinedScriptBack) {
-  for (const char* key : {"a", "{a}1"}) Add({key}, /*is_confined=*/true);
+  for (const char* key : {"a", "{a}1"}) Add({key}, kIfOneSlot);
   writes_are_paused_ = true;
   Answer(":1\r\n");
   EXPECT_TRUE(started_.empty());
@@ -153,9 +200,9 @@ TEST_F(BatchPipelineTest, APauseHoldsAWaitingConfinedScriptBack) {
 }
 
 TEST_F(BatchPipelineTest, AScriptThatMayTouchAnyKeyRunsAlone) {
-  Add({"a"}, /*is_confined=*/true);
+  Add({"a"}, kIfOneSlot);
   Add({"b"});
-  Add({"c"}, /*is_confined=*/true);
+  Add({"c"}, kIfOneSlot);
   for (int i = 0; i < 3; ++i) EXPECT_EQ(Answer(":1\r\n"), 1u);
   EXPECT_TRUE(pipeline_->empty());
 }

@@ -249,20 +249,56 @@ TEST(PipelineTest, CommandsOverTheKeyspaceWaitForEarlierOnesAndHoldBackLaterOnes
   EXPECT_EQ(client.Reply(), "2");
 }
 
-/// How many of the commands start before the first one ends. All must be answered afterwards.
+/// How many of the commands and batches start before the first one ends. All must be answered afterwards.
 size_t StartedAtOnce(const std::string& setting, const std::vector<std::string>& pipeline) {
   TestServer server("ordered-pipelines " + setting, 1);
-  for (const char* name : {"set", "get", "mget", "del", "lpush", "ltrim"}) server.Hold(name);
+  for (const char* name : {"set", "get", "mget", "mset", "del", "lpush", "ltrim", FakeRunner::kBatches})
+    server.Hold(name);
   TestClient client(server.port());
   std::string bytes;
   for (const std::string& command : pipeline) bytes += TestClient::Encode(command);
   client.Send(bytes);
-  EXPECT_TRUE(TestServer::Until([&] { return server.Started() > 0; }));
+  const FakeRunner& runner = *server.runners[0];
+  EXPECT_TRUE(TestServer::Until([&] { return runner.started + runner.batches_started > 0; }));
   size_t started = 0;
-  server.threads[0]->Call([&] { started = server.runners[0]->started; });
+  server.threads[0]->Call([&] { started = runner.started + runner.batches_started; });
   server.Release();
   for (size_t i = 0; i < pipeline.size(); ++i) EXPECT_NE(client.Reply(), "(closed)");
   return started;
+}
+
+/// A script that is confined to the key.
+std::string ScriptOn(const std::string& key) {
+  return "eval redis.call('incr',KEYS[1]) 1 " + key;
+}
+
+TEST(PipelineOrderTest, TransactionsOverlapWithOtherSlotsOnlyIfNothingIsOrdered) {
+  const std::vector<std::string> pipeline = {ScriptOn("a"), "get b",        "multi",        "incr c",
+                                             "incr d",      "exec",         "mset e 1 f 1", "publish news e",
+                                             ScriptOn("g"), "mset h 1 i 1", "get j"};
+  EXPECT_EQ(StartedAtOnce("none", pipeline), 7U);
+  EXPECT_EQ(StartedAtOnce("additions", pipeline), 1U);
+}
+
+TEST(PipelineOrderTest, TransactionsKeepTheOrderWithinTheirSlots) {
+  const auto started_after_mset = [](std::vector<std::string> rest) {
+    rest.insert(rest.begin(), "mset a 1 b 1");
+    return StartedAtOnce("none", rest) - 1;
+  };
+  for (const std::string& next : {ScriptOn("a"), std::string("get b"), std::string("mset b 2 c 2")})
+    EXPECT_EQ(started_after_mset({next, "get z"}), 0U) << next;
+  EXPECT_EQ(started_after_mset({"get c", ScriptOn("c")}), 1U);
+  EXPECT_EQ(started_after_mset({ScriptOn("c"), "mget d c"}), 1U);
+  EXPECT_EQ(started_after_mset({"get c", "multi", "incr d", "incr c", "exec"}), 1U);
+  EXPECT_EQ(started_after_mset({ScriptOn("c"), ScriptOn("c"), "get d", "get d"}), 3U);
+  EXPECT_EQ(started_after_mset({"reset", "get a"}), 0U);
+}
+
+TEST(PipelineOrderTest, WhatMayTouchAnyKeyNeverOverlaps) {
+  const std::string script = "eval redis.call('incr',ARGV[1]) 1 a b";
+  EXPECT_EQ(StartedAtOnce("none", {script, "get c"}), 1U);
+  for (const std::string& any : {script, std::string("sort c by w*"), std::string("blpop c 1")})
+    EXPECT_EQ(StartedAtOnce("none", {"mset x 1 y 1", any}), 1U) << any;
 }
 
 TEST(PipelineOrderTest, TheSettingSaysWhichSlotsWorkSideBySide) {

@@ -4,19 +4,9 @@
 #include <string_view>
 #include <utility>
 
-#include "orrery/commands/command_keys.h"
+#include "server/session/key_slots.h"
 
 namespace orrery::server {
-namespace {
-
-template <typename Visit>
-void ForSlotOfEachKey(const commands::CommandSpec& spec, commands::Args args, const Visit& visit) {
-  SlotFinder slots;
-  for (commands::CallKeyWalk walk(spec, args); walk.valid(); walk.Next())
-    visit(slots.Of(args[walk.position()]));
-}
-
-}  // namespace
 
 // Such an application keeps what belongs together in one slot, where it stays in order anyway. Otherwise a
 // store would wait behind an addition, and the next addition for that store: a round trip for each tag.

@@ -65,6 +65,7 @@ void ClientConnection::ResetSession() {
   fresh.known_lost_members = session_.known_lost_members;
   fresh.takes_redirects = session_.takes_redirects;
   fresh.running = session_.running;
+  fresh.slot_order = std::move(session_.slot_order);
   // Redis keeps these through RESET.
   fresh.no_evict = session_.no_evict;
   fresh.lib_name = std::move(session_.lib_name);

@@ -225,11 +225,12 @@ void ClientConnection::Hand(const ClientCommand& command) {
   if (entry.Has(commands::kWrite)) NoteWrites(entry, args, slot);
   const bool has_neighbours = is_pipelined();
   const uint64_t number = AddPlace(command, TakeSilence());
-  if (RunsAlone(entry, args) ||
-      (!has_neighbours && commands::Dispatcher::ReadsSeveralSlots(*entry.spec, args)))
+  const bool takes_rounds = RunsAlone(entry, args) ||
+                            (!has_neighbours && commands::Dispatcher::ReadsSeveralSlots(*entry.spec, args));
+  if (takes_rounds && (session_.slot_order == nullptr || !session_.slot_order->latest_has_own_slots()))
     alone_ = number;
   Caller caller = session_.caller();
-  caller.is_pipelined = alone_ != number;
+  caller.is_pipelined = !takes_rounds;
   caller.slot_of_one_key = slot;
   if ((entry.spec->flags & commands::kBlocking) != 0 && alone_ == number) {
     caller.blocked = MakeBlockedCall();

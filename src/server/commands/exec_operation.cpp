@@ -74,8 +74,10 @@ void ExecOperation::StartInPipeline() {
   for (size_t i = 0; i < queue_.size(); ++i) AddStatement(i);
   if (batch_.statements.empty()) return OnBatchReply("*0\r\n");
   if (pipeline_->empty()) HoldOutput();
+  using enum BatchPipeline::Confined;
+  const bool may_overlap = worker_.config().ordered_pipelines == OrderedPipelines::kNone;
   pipeline_->AddTransaction(
-      std::move(batch_.statements), client_.session().caller(),
+      std::move(batch_.statements), may_overlap ? kIfFewSlots : kNever, client_.session().caller(),
       [self = shared_from_this()](std::string reply) { self->OnBatchReply(std::move(reply)); });
 }
 

@@ -5,6 +5,7 @@
 #include "server/follow/following.h"
 #include "server/scripts/batch_pipeline.h"
 #include "server/scripts/script_resolver.h"
+#include "server/worker/pipeline_checks.h"
 #include "server/worker/script_kill.h"
 
 namespace orrery::server {
@@ -18,12 +19,12 @@ void CallScript(ServerCall& call) {
                        .Resolve(call.entry, call.args, session.options(), call.shared_args());
   if (!statement.ok()) return call.reply.Error(statement.status().message());
   session.PassRightsTo(&*statement);
-  const Config& config = call.worker.config();
-  // With `rename-command`, a name in the source may mean another command.
-  const bool may_overlap = !OrdersAllWrites(config.ordered_pipelines) && config.command_names.empty() &&
-                           call.worker.scripts().confined().Contains(*statement->script);
+  using enum BatchPipeline::Confined;
+  const OrderedPipelines setting = call.worker.config().ordered_pipelines;
+  auto confined = setting == OrderedPipelines::kNone ? kIfFewSlots : kIfOneSlot;
+  if (OrdersAllWrites(setting) || !IsConfinedScript(call.worker, *statement->script)) confined = kNever;
   PipelineOf(&call.worker, &call.client())
-      .AddScript(std::move(*statement), may_overlap, session.caller(), call.DeferToPipeline().deliver);
+      .AddScript(std::move(*statement), confined, session.caller(), call.DeferToPipeline().deliver);
 }
 
 void ScriptLoad(ServerCall& call) {

@@ -6,241 +6,229 @@
 #include <utility>
 
 #include "orrery/base/sort_unique.h"
-#include "orrery/commands/command_keys.h"
 #include "orrery/resp/reply_writer.h"
 
 namespace orrery::server {
 namespace {
 
 constexpr size_t kGroupBytesMax = size_t{256} << 10;
+// Bounds the search for busy slots.
+constexpr size_t kConfinedSlotsMax = 16;
 
-using Slots = absl::InlinedVector<SlotId, 16>;
-
-/// Sorted, and without repetitions.
-Slots DeclaredSlots(const std::vector<commands::Statement>& statements) {
-  Slots slots;
+SlotList DeclaredSlots(const std::vector<commands::Statement>& statements) {
+  SlotList slots;
   for (const commands::Statement& statement : statements) {
     const auto args = commands::ViewsOf(statement.args);
-    if (statement.script) {
-      for (const std::string_view key : commands::KeysOfScript(args)) slots.push_back(SlotOf(key));
-      continue;
-    }
-    for (commands::CallKeyWalk walk(*statement.spec, args); walk.valid(); walk.Next())
-      slots.push_back(SlotOf(args[walk.position()]));
+    statement.script ? AddSlotsOfKeys(commands::KeysOfScript(args), &slots)
+                     : AddSlotsOfKeys(*statement.spec, args, &slots);
   }
   SortUnique(&slots);
   return slots;
 }
 
-// A batch in one slot needs no holds, so it joins only others of that slot.
-bool BelongTogether(const Slots& a, const Slots& b) {
-  return (a.size() == 1) == (b.size() == 1) && std::ranges::find_first_of(a, b) != a.end();
-}
-
-bool CountsAsWrite(const commands::Statement& statement) {
-  return statement.script ? statement.MayWrite() : statement.spec->counts_as_write();
-}
-
 }  // namespace
 
-void BatchPipeline::AddScript(commands::Statement statement, bool may_overlap, const Caller& caller,
+bool BatchPipeline::Member::MayWrite() const {
+  return std::ranges::any_of(statements, [](const commands::Statement& statement) {
+    return statement.script ? statement.MayWrite() : statement.spec->counts_as_write();
+  });
+}
+
+// A batch in one slot needs no holds, so it joins only others of that slot.
+bool BatchPipeline::Member::BelongsWith(const Member& other) const {
+  if (!may_share || !other.may_share || is_exec != other.is_exec) return false;
+  return (slots.size() == 1) == (other.slots.size() == 1) && std::ranges::any_of(slots, [&](SlotId slot) {
+           return std::ranges::binary_search(other.slots, slot);
+         });
+}
+
+void BatchPipeline::AddScript(commands::Statement statement, Confined confined, const Caller& caller,
                               CommandRunner::Done done) {
   Member script{{}, std::move(done)};
   script.statements.push_back(std::move(statement));
-  if (may_overlap && commands::ArgumentBytes(script.statements) <= kGroupBytesMax) {
-    const Slots slots = DeclaredSlots(script.statements);
-    if (slots.size() == 1) script.confined_to = slots[0];
-  }
-  Enqueue(std::move(script), caller);
+  Enqueue(std::move(script), confined, caller);
 }
 
-void BatchPipeline::AddTransaction(std::vector<commands::Statement> statements, const Caller& caller,
-                                   CommandRunner::Done done) {
-  Enqueue({std::move(statements), std::move(done), /*is_exec=*/true}, caller);
+void BatchPipeline::AddTransaction(std::vector<commands::Statement> statements, Confined confined,
+                                   const Caller& caller, CommandRunner::Done done) {
+  const auto names_all = [](const commands::Statement& one) { return NamesAllItsKeys(*one.spec); };
+  if (confined != Confined::kNever && !std::ranges::all_of(statements, names_all))
+    confined = Confined::kNever;
+  Enqueue({std::move(statements), std::move(done), /*is_exec=*/true}, confined, caller);
 }
 
-void BatchPipeline::Enqueue(Member member, const Caller& caller) {
-  if (queue_.empty()) caller_ = caller;
+void BatchPipeline::Enqueue(Member member, Confined confined, const Caller& caller) {
+  if (unanswered_++ == 0) caller_ = caller;
   member.number = ++arrivals_;
+  member.bytes = commands::ArgumentBytes(member.statements);
+  member.may_share = member.bytes <= kGroupBytesMax;
+  if (member.may_share) member.slots = DeclaredSlots(member.statements);
+  member.is_confined = confined != Confined::kNever && !member.slots.empty() &&
+                       member.slots.size() <= (confined == Confined::kIfOneSlot ? 1 : kConfinedSlotsMax);
   queue_.push_back(std::move(member));
-  if (!is_running_) RunNext();
-}
-
-// The scripts at the front of the queue whose order matters only within each slot.
-size_t BatchPipeline::CountConfined() const {
-  if (singles_ > 0 || is_abandoned_) return 0;
-  const auto must_wait = [](const Member& member) { return !member.confined_to || !member.error.empty(); };
-  return static_cast<size_t>(std::ranges::find_if(queue_, must_wait) - queue_.begin());
-}
-
-// A round trip serves either many scripts of one slot, or one script of each slot.
-bool BatchPipeline::IsBatchBetter(size_t confined) const {
-  const auto of_first_slot = static_cast<size_t>(std::ranges::count(
-      queue_ | std::views::take(confined), queue_.front().confined_to, &Member::confined_to));
-  return of_first_slot * of_first_slot > confined + side_by_side_.size();
-}
-
-// The first confined script whose slot is free, or the end of the queue if none should start.
-std::deque<BatchPipeline::Member>::iterator BatchPipeline::FindNextBesideOthers() {
-  const size_t confined = CountConfined();
-  if (confined == 0 || IsBatchBetter(confined)) return queue_.end();
-  const auto end = queue_.begin() + static_cast<ptrdiff_t>(confined);
-  const auto next = std::find_if(queue_.begin(), end, [this](const Member& script) {
-    return !std::ranges::contains(side_by_side_, script.confined_to);
-  });
-  return next != end ? next : queue_.end();
-}
-
-void BatchPipeline::GatherSlotOfFirst() {
-  std::ranges::stable_partition(
-      queue_ | std::views::take(CountConfined()),
-      [slot = queue_.front().confined_to](const Member& script) { return script.confined_to == slot; });
-}
-
-// The member with this number starts, while those from first_waiting on stay in the queue.
-void BatchPipeline::NoteOvertaken(uint64_t number, size_t first_waiting) {
-  for (const Member& waiting : queue_ | std::views::drop(first_waiting)) {
-    if (waiting.number < number) last_overtaken_ = std::max(last_overtaken_, waiting.number);
-  }
-}
-
-void BatchPipeline::RunBesideOthers(const std::deque<Member>::iterator& next) {
-  Member script = std::move(*next);
-  queue_.erase(next);
-  NoteOvertaken(script.number, 0);
-  const SlotId slot = *script.confined_to;
-  side_by_side_.push_back(slot);
-  commands::Batch batch;
-  batch.written = written_;
-  batch.statements = std::move(script.statements);
-  runner_.RunBatch(std::move(batch), caller_,
-                   [self = shared_from_this(), slot, done = std::move(script.done)](std::string reply) {
-                     std::erase(self->side_by_side_, slot);
-                     done(std::move(reply));
-                     if (!self->is_running_) self->RunNext();
-                   });
-}
-
-size_t BatchPipeline::GroupSize() const {
-  if (singles_ > 0 || is_abandoned_ || queue_.size() == 1) return 1;
-  size_t bytes = commands::ArgumentBytes(queue_[0].statements);
-  if (bytes > kGroupBytesMax) return 1;
-  const Slots first = DeclaredSlots(queue_[0].statements);
-  size_t count = 1;
-  for (; count < std::min(queue_.size(), kGroupMax); ++count) {
-    const Member& next = queue_[count];
-    if (!next.error.empty()) break;
-    bytes += commands::ArgumentBytes(next.statements);
-    if (next.is_exec != queue_[0].is_exec || bytes > kGroupBytesMax ||
-        !BelongTogether(first, DeclaredSlots(next.statements)))
-      break;
-  }
-  return count;
-}
-
-bool BatchPipeline::GroupMayWrite(size_t count) const {
-  return std::any_of(queue_.begin(), queue_.begin() + static_cast<ptrdiff_t>(count),
-                     [](const Member& one) { return std::ranges::any_of(one.statements, CountsAsWrite); });
-}
-
-void BatchPipeline::ResumeAfterPause() {
-  for (Member& member : queue_) {
-    if (!is_abandoned_ && member.error.empty()) member.error = recheck_(&member.statements, member.is_exec);
-  }
-  RunNext();
+  Advance();
 }
 
 // An answer may make the connection add the next member, or end it.
-void BatchPipeline::RunNext() {
-  is_running_ = true;
-  while (shared_ && !is_delayed_) AnswerFromSharedReply();
-  if (is_delayed_) return;
-  while (!queue_.empty()) {
-    if ((is_abandoned_ && queue_.front().number > last_overtaken_) || !queue_.front().error.empty()) {
-      AnswerFirst(std::move(queue_.front().error));
+void BatchPipeline::Advance() {
+  if (std::exchange(is_advancing_, true)) return;
+  while (!is_delayed_ && (AnswerNext() || RefuseFirst() || StartNext())) {
+  }
+  is_advancing_ = false;
+}
+
+// While others run, it is not known yet whether one of them overtakes the first.
+bool BatchPipeline::RefuseFirst() {
+  if (queue_.empty() || running_ > 0 || (queue_.front().error.empty() && !IsUnwanted(queue_.front())))
+    return false;
+  Member first = std::move(queue_.front());
+  queue_.pop_front();
+  Answer(std::move(first.done), std::move(first.error));
+  return true;
+}
+
+bool BatchPipeline::StartNext() {
+  if (queue_.empty() || is_exclusive_ || is_paused_) return false;
+  const Positions positions = ChooseGroup();
+  if (positions.empty() || AwaitsPause(positions)) return false;
+  const auto group = std::make_shared<Group>();
+  group->members.reserve(positions.size());
+  for (const size_t position : positions) {
+    const auto member = queue_.begin() + static_cast<ptrdiff_t>(position - group->members.size());
+    group->members.push_back(std::move(*member));
+    queue_.erase(member);
+  }
+  Start(group);
+  return true;
+}
+
+// The first member that need not wait, and those that can go with it.
+BatchPipeline::Positions BatchPipeline::ChooseGroup() {
+  const size_t slots_of_running = busy_.size();
+  Positions chosen;
+  size_t bytes = 0;
+  bool is_confined = true, overtakes = running_ > 0;
+  for (size_t i = 0; i < queue_.size() && chosen.size() < kGroupMax && !IsUnwanted(queue_[i]); ++i) {
+    const Member& member = queue_[i];
+    const bool is_free = member.is_confined
+                             ? std::ranges::find_first_of(member.slots, busy_) == member.slots.end()
+                             : !overtakes;
+    if (is_free && member.error.empty() &&
+        (chosen.empty() ||
+         (bytes + member.bytes <= kGroupBytesMax && member.BelongsWith(queue_[chosen[0]])))) {
+      chosen.push_back(i);
+      bytes += member.bytes;
+      is_confined = is_confined && member.is_confined;
       continue;
     }
-    const auto next = FindNextBesideOthers();
-    if (next == queue_.end()) break;
-    if (AwaitsPause(std::ranges::any_of(next->statements, CountsAsWrite))) return;
-    RunBesideOthers(next);
+    if (!is_confined || !member.is_confined) break;
+    overtakes = true;
+    busy_.append_range(member.slots);  // for the rest of this search
   }
-  is_running_ = !queue_.empty() && side_by_side_.empty();
-  if (is_running_) RunGroup();
+  busy_.resize(slots_of_running);
+  return chosen;
 }
 
-// The connection has checked each member when it arrived, but a pause may have begun since. A client with
-// unanswered commands stays in its list, and so does its pipeline.
-bool BatchPipeline::AwaitsPause(bool may_write) {
-  return await_pause_(may_write, [this] { ResumeAfterPause(); });
+// The connection has checked each member when it arrived, but a pause may have begun since.
+bool BatchPipeline::AwaitsPause(const Positions& positions) {
+  const bool may_write = std::ranges::any_of(positions, [this](size_t i) { return queue_[i].MayWrite(); });
+  // A client with a waiting member stays in its list, and so does its pipeline.
+  return is_paused_ = await_pause_(may_write, [this] { shared_from_this()->ResumeAfterPause(); });
 }
 
-void BatchPipeline::RunGroup() {
-  GatherSlotOfFirst();
-  const size_t count = GroupSize();
-  if (AwaitsPause(GroupMayWrite(count))) return;
-  NoteOvertaken(queue_[count - 1].number, count);
+void BatchPipeline::ResumeAfterPause() {
+  is_paused_ = false;
+  for (Member& member : queue_) {
+    if (!is_abandoned_ && member.error.empty()) member.error = recheck_(&member.statements, member.is_exec);
+  }
+  Advance();
+}
+
+void BatchPipeline::Start(const GroupPtr& group) {
+  ++running_;
+  for (const Member& member : group->members) {
+    if (member.is_confined) busy_.append_range(member.slots);
+    is_exclusive_ = is_exclusive_ || !member.is_confined;
+  }
+  Member& first = group->members.front();
+  const size_t count = group->members.size();
   commands::Batch batch;
-  batch.is_exec = count > 1 || queue_.front().is_exec;
-  batch.is_pipeline = count > 1 && !queue_.front().is_exec;  // which may end after any statement
+  batch.is_exec = count > 1 || first.is_exec;
+  batch.is_pipeline = count > 1 && !first.is_exec;  // which may end after any statement
   batch.written = written_;
-  batch.failure = &failure_;
+  batch.failure = &group->failure;
   if (count == 1) {
-    batch.statements = std::move(queue_.front().statements);
+    batch.statements = std::move(first.statements);
   } else {
-    batch.statements.reserve(count * queue_.front().statements.size());
-    for (size_t i = 0; i < count; ++i)
-      std::ranges::copy(queue_[i].statements, std::back_inserter(batch.statements));
+    batch.statements.reserve(count * first.statements.size());
+    for (const Member& member : group->members) batch.statements.append_range(member.statements);
   }
-  failure_ = {};
-  runner_.RunBatch(std::move(batch), caller_, [self = shared_from_this(), count](std::string reply) {
-    self->OnReply(count, std::move(reply));
+  runner_.RunBatch(std::move(batch), caller_, [self = shared_from_this(), group](std::string reply) {
+    self->OnReply(group, std::move(reply));
   });
 }
 
-void BatchPipeline::OnReply(size_t count, std::string reply) {
-  if (count == 1) {
-    AnswerFirst(std::move(reply));
-  } else if (shared_.emplace(std::move(reply)).elements.is_aggregate()) {
-    shared_->members = std::min<uint64_t>(count, shared_->elements.count());
-  } else {
-    OnGroupFailed(count, shared_->bytes);
+void BatchPipeline::OnReply(const GroupPtr& group, std::string reply) {
+  --running_;
+  is_exclusive_ = false;
+  auto& members = group->members;
+  for (const Member& member : members) {
+    if (!member.is_confined) continue;
+    for (const SlotId slot : member.slots) std::erase(busy_, slot);
   }
-  RunNext();
+  group->reply = std::move(reply);
+  for (const size_t ended = CountEnded(group.get()); members.size() > ended; members.pop_back()) {
+    const auto place = std::ranges::upper_bound(queue_, members.back().number, {}, &Member::number);
+    queue_.insert(place, std::move(members.back()));
+  }
+  if (!members.empty()) {
+    last_effective_ = std::max(last_effective_, members.back().number);
+    ended_.push_back(group);
+  }
+  Advance();
+}
+
+// How many of the first members the reply is for. The others must start again.
+size_t BatchPipeline::CountEnded(Group* group) {
+  auto& members = group->members;
+  if (members.size() == 1) return 1;
+  if (group->elements.emplace(group->reply, resp::kNoReplyLimits).is_aggregate())
+    return std::min<uint64_t>(members.size(), group->elements->count());
+  group->elements.reset();
+  if (group->failure.may_be_applied && std::ranges::any_of(members, &Member::MayWrite)) return members.size();
+  // Nothing was applied, so each member gets its own chance, and its own error.
+  for (Member& member : members) member.may_share = false;
+  if (group->failure.killed) members[*group->failure.killed].error = group->reply;
+  return 0;
+}
+
+bool BatchPipeline::AnswerNext() {
+  if (ended_.empty()) return false;
+  const GroupPtr group = ended_.front();
+  Member& member = group->members[group->answered++];
+  const bool is_last = group->answered == group->members.size();
+  if (is_last) ended_.erase(ended_.begin());
+  std::string reply;
+  if (group->elements) {
+    if (member.is_exec) resp::ReplyWriter(&reply).Array(member.statements.size());
+    for (size_t i = 0; i < member.statements.size(); ++i)
+      reply += group->elements->Next().value_or("-ERR the command's reply is malformed\r\n");
+  } else {
+    reply = is_last ? std::move(group->reply) : group->reply;
+  }
+  Answer(std::move(member.done), std::move(reply));
+  return true;
+}
+
+void BatchPipeline::Answer(CommandRunner::Done done, std::string reply) {
+  --unanswered_;
+  done(std::move(reply));
 }
 
 void BatchPipeline::EndDelay(const std::function<void()>& answer) {
   is_delayed_ = false;
   answer();
-  RunNext();
-}
-
-void BatchPipeline::AnswerFromSharedReply() {
-  if (shared_->members == 0) return shared_.reset();
-  --shared_->members;
-  const Member& member = queue_.front();
-  std::string reply;
-  if (member.is_exec) resp::ReplyWriter(&reply).Array(member.statements.size());
-  for (size_t i = 0; i < member.statements.size(); ++i)
-    reply += shared_->elements.Next().value_or("-ERR the command's reply is malformed\r\n");
-  AnswerFirst(std::move(reply));
-}
-
-// If nothing was applied, each member gets its own chance, and so its own error.
-void BatchPipeline::OnGroupFailed(size_t count, const std::string& error) {
-  if (failure_.may_be_applied && GroupMayWrite(count)) {
-    for (size_t i = 0; i < count; ++i) AnswerFirst(error);
-    return;
-  }
-  singles_ = count;
-  if (failure_.killed) queue_[*failure_.killed].error = error;
-}
-
-void BatchPipeline::AnswerFirst(std::string reply) {
-  const CommandRunner::Done done = std::move(queue_.front().done);
-  queue_.pop_front();
-  singles_ -= std::min<size_t>(singles_, 1);
-  done(std::move(reply));
+  Advance();
 }
 
 }  // namespace orrery::server

@@ -13,14 +13,15 @@
 
 #include "orrery/resp/reply_scanner.h"
 #include "server/ports/command_runner.h"
+#include "server/session/key_slots.h"
 
 namespace orrery::server {
 
 /// The scripts and transactions that one client has sent in a row, and that have no reply yet. Each sees what
-/// the earlier ones did. Confined scripts of different slots cannot affect each other, so they run side by
-/// side, and may overtake each other. All others queue up. Neighbours of one kind that use the same slots run
-/// as one batch, so that they share its round trips and its commit. Owned by the client's session, and by the
-/// callback of the running batch.
+/// the earlier ones did. *Confined* ones cannot affect each other unless they share a slot, so they run side
+/// by side, and may overtake each other. All others run alone. Those of one kind that wait for the same slots
+/// run as one batch, so that they share its round trips and its commit. Owned by the client's session, and by
+/// the callbacks of the running batches.
 class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
  public:
   /// Returns true if CLIENT PAUSE holds such a batch back now. It then calls `retry` when the pause ends.
@@ -30,6 +31,9 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   /// may last long, so the pipeline asks this after one.
   using Recheck = std::function<std::string(std::vector<commands::Statement>* statements, bool is_exec)>;
 
+  /// When a script or transaction counts as confined to the slots that it declares.
+  enum class Confined : uint8_t { kNever, kIfOneSlot, kIfFewSlots };
+
   /// written: see Batch.
   BatchPipeline(CommandRunner* runner, std::bitset<kSlotCount>* written, AwaitPause await_pause,
                 Recheck recheck)
@@ -38,21 +42,21 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
         await_pause_(std::move(await_pause)),
         recheck_(std::move(recheck)) {}
 
-  bool empty() const { return queue_.empty() && side_by_side_.empty() && !is_delayed_; }
-  bool is_full() const { return queue_.size() + side_by_side_.size() >= 2 * kGroupMax; }
-  /// Calls done as CommandRunner::RunBatch does. may_overlap is only for ConfinedScripts.
-  /// REQUIRES: all in the pipeline have the same caller.
-  void AddScript(commands::Statement statement, bool may_overlap, const Caller& caller,
+  bool empty() const { return unanswered_ == 0 && !is_delayed_; }
+  bool is_full() const { return unanswered_ >= 2 * kGroupMax; }
+  /// Calls done as CommandRunner::RunBatch does. REQUIRES: all in the pipeline have the same caller.
+  void AddScript(commands::Statement statement, Confined confined, const Caller& caller,
                  CommandRunner::Done done);
   /// The same for the commands of an EXEC. REQUIRES: none of them is a script.
-  void AddTransaction(std::vector<commands::Statement> statements, const Caller& caller,
+  void AddTransaction(std::vector<commands::Statement> statements, Confined confined, const Caller& caller,
                       CommandRunner::Done done);
   /// For a `done` that needs more turns: its member counts as unanswered until EndDelay, and the next
   /// one waits. REQUIRES: the member is a transaction, and its `done` has been called.
   void Delay() { is_delayed_ = true; }
   void EndDelay(const std::function<void()>& answer);
-  /// The client is gone, so what has not started gets an empty reply instead, unless a later script has
-  /// overtaken it.
+  /// A later command of the client starts before all members have ended.
+  void OnOvertaken() { last_effective_ = arrivals_; }
+  /// The client is gone, so what has not started gets an empty reply instead, unless it has been overtaken.
   void Abandon() { is_abandoned_ = !empty(); }
 
  private:
@@ -64,52 +68,58 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
     std::vector<commands::Statement> statements;
     CommandRunner::Done done;
     bool is_exec = false;
-    std::optional<SlotId> confined_to = {};
+    bool is_confined = false;
+    bool may_share = false;  ///< false if it is large, or if its group has failed
+    size_t bytes = 0;        ///< of its arguments
+    SlotList slots = {};     ///< that it declares, sorted and distinct; empty if it is large
     uint64_t number = 0;     ///< in the order of arrival
     std::string error = {};  ///< the reply, if it was killed with its group or refused after a pause
+
+    bool MayWrite() const;
+    bool BelongsWith(const Member& other) const;
   };
 
-  /// The reply to a batch of several members, while they get their parts of it.
-  struct SharedReply {
-    explicit SharedReply(std::string reply) : bytes(std::move(reply)) {}
-
-    const std::string bytes;
-    resp::ElementWalker elements{bytes, resp::kNoReplyLimits};
-    size_t members = 0;  ///< that wait for theirs
+  /// Members that run as one batch, and then get their parts of its reply.
+  struct Group {
+    absl::InlinedVector<Member, 1> members;
+    commands::BatchFailure failure;
+    std::string reply;
+    std::optional<resp::ElementWalker> elements;  ///< of the reply, unless each member gets all of it
+    size_t answered = 0;
   };
+  using GroupPtr = std::shared_ptr<Group>;
+  using Positions = absl::InlinedVector<size_t, kGroupMax>;
 
-  void Enqueue(Member member, const Caller& caller);
-  size_t CountConfined() const;
-  bool IsBatchBetter(size_t confined) const;
-  std::deque<Member>::iterator FindNextBesideOthers();
-  void NoteOvertaken(uint64_t number, size_t first_waiting);
-  void RunBesideOthers(const std::deque<Member>::iterator& next);
-  void GatherSlotOfFirst();
-  size_t GroupSize() const;
-  bool GroupMayWrite(size_t count) const;
+  void Enqueue(Member member, Confined confined, const Caller& caller);
+  void Advance();
+  bool IsUnwanted(const Member& member) const { return is_abandoned_ && member.number > last_effective_; }
+  bool RefuseFirst();
+  bool StartNext();
+  Positions ChooseGroup();
+  bool AwaitsPause(const Positions& positions);
   void ResumeAfterPause();
-  void RunNext();
-  void RunGroup();
-  bool AwaitsPause(bool may_write);
-  void OnReply(size_t count, std::string reply);
-  void AnswerFromSharedReply();
-  void OnGroupFailed(size_t count, const std::string& error);
-  void AnswerFirst(std::string reply);
+  void Start(const GroupPtr& group);
+  void OnReply(const GroupPtr& group, std::string reply);
+  static size_t CountEnded(Group* group);
+  bool AnswerNext();
+  void Answer(CommandRunner::Done done, std::string reply);
 
   CommandRunner& runner_;
   std::bitset<kSlotCount>* const written_;
   const AwaitPause await_pause_;
   const Recheck recheck_;
   Caller caller_;
-  std::vector<SlotId> side_by_side_;  ///< the slots of the confined scripts that are running
-  std::deque<Member> queue_;          ///< all other kinds wait until those have ended
-  size_t singles_ = 0;  ///< how many of the first members run one by one, because their group has failed
+  std::deque<Member> queue_;     ///< those that wait for their start, in the order of arrival
+  std::vector<SlotId> busy_;     ///< the slots of the running members that are confined
+  std::vector<GroupPtr> ended_;  ///< whose members wait for their answers
+  size_t running_ = 0;           ///< groups
+  size_t unanswered_ = 0;        ///< members
   uint64_t arrivals_ = 0;
-  uint64_t last_overtaken_ = 0;  ///< a Member::number
-  commands::BatchFailure failure_;
-  std::optional<SharedReply> shared_;
+  uint64_t last_effective_ = 0;  ///< the latest member that has run or has been overtaken
+  bool is_exclusive_ = false;    ///< a member runs that is not confined
+  bool is_advancing_ = false;
+  bool is_paused_ = false;
   bool is_delayed_ = false;
-  bool is_running_ = false;
   bool is_abandoned_ = false;
 };
 

@@ -77,6 +77,7 @@ struct MultiState {
   CommandQueue queue;
   WatchList watched;
 
+  bool Queues(const CommandEntry& entry) const { return is_open && !entry.Has(commands::kNeverQueued); }
   /// Whether it has just a few commands on keys, and watches none. It may then join a BatchPipeline.
   bool IsPlain() const;
   size_t bytes() const { return queue.bytes() + watched.memory_bytes(); }

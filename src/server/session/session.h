@@ -14,6 +14,7 @@
 #include "server/session/listening.h"
 #include "server/session/multi_state.h"
 #include "server/session/running_commands.h"
+#include "server/session/slot_order.h"
 #include "server/session/written_slots.h"
 #include "server/users/account.h"
 
@@ -59,8 +60,10 @@ struct Session {
   uint32_t known_lost_members = 0;
   uint64_t catalog_round = 0;  ///< the round of the CatalogCatchUp that the next command awaits, or 0
   WrittenSlots written;
-  std::unique_ptr<CountedSlots> counted;   ///< null until the first WAIT
-  RunningCommands running;                 ///< kept only for `ordered-pipelines`
+  std::unique_ptr<CountedSlots> counted;  ///< null until the first WAIT
+  RunningCommands running;                ///< kept only for `ordered-pipelines`
+  std::unique_ptr<SlotOrder>
+      slot_order;  ///< made for a pipeline with transactions, if that setting is `none`
   std::shared_ptr<BatchPipeline> batches;  ///< made for the first script or EXEC
   SyncOptions sync;
   MultiState multi;

@@ -2,11 +2,10 @@
 
 #include "orrery/base/marks.h"
 #include "orrery/commands/databases.h"
-#include "orrery/commands/dispatcher.h"
 #include "server/clients/monitor_feed.h"
 #include "server/clients/refusal_record.h"
-#include "server/scripts/batch_pipeline.h"
 #include "server/scripts/script_resolver.h"
+#include "server/worker/pipeline_checks.h"
 #include "server/worker/worker.h"
 
 namespace orrery::server {
@@ -25,7 +24,7 @@ struct Candidate : ClientCommand {
     *error = why;
     return kRefused;
   }
-  bool is_queued() const { return session.multi.is_open && !entry.Has(commands::kNeverQueued); }
+  bool is_queued() const { return session.multi.Queues(entry); }
   /// Whether the predicate holds for the command or, if that is EXEC, for one that it would run.
   bool AnyStatement(bool (*holds)(const Candidate&, const CommandEntry&, commands::Args)) const {
     if (!entry.Is(Role::kExec)) return holds(*this, entry, args);
@@ -80,38 +79,8 @@ CheckResult RestrictSubscribers(const Candidate& c) {
       "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
 }
 
-// MONITOR shows a batch together with its commands, and tracking may differ from batch to batch.
-bool MayJoinBatches(const Candidate& c) {
-  if (c.session.batches->is_full() || c.session.tracking.is_on || IsMonitored(c.worker)) return false;
-  if (c.entry.Is(Role::kExec)) return c.session.multi.IsPlain();
-  return c.entry.script != ScriptKind::kNone || c.is_queued() || c.entry.Is(Role::kMulti);
-}
-
-bool WaitsByItself(const Candidate& c) {
-  return commands::Publishes(*c.entry.spec) && !OrdersAllWrites(c.worker.config().ordered_pipelines);
-}
-
 CheckResult AwaitEarlierCommands(const Candidate& c) {
-  if (c.session.batches != nullptr && !c.session.batches->empty()) return WaitIf(!MayJoinBatches(c));
-  return WaitIf(c.client.has_pending_replies() && c.client.RunsAlone(c.entry, c.args) && !c.is_queued() &&
-                !WaitsByItself(c));
-}
-
-[[gnu::noinline]] CheckResult JoinRunningCommands(const Candidate& c, OrderedPipelines setting) {
-  if (c.entry.handler != nullptr || c.is_queued()) return kRun;
-  RunningCommands running{commands::Dispatcher::SoleSlot(*c.entry.spec, c.args),
-                          c.entry.Has(commands::kWrite)};
-  if (c.client.has_pending_replies()) {
-    running = running.With(c.session.running);
-    if (!running.MayOverlap(setting)) return kWait;
-  }
-  c.session.running = running;
-  return kRun;
-}
-
-CheckResult AwaitOtherSlots(const Candidate& c) {
-  const OrderedPipelines setting = c.worker.config().ordered_pipelines;
-  return OrdersAllWrites(setting) ? JoinRunningCommands(c, setting) : kRun;
+  return WaitIf(MustAwaitEarlierCommands(c.worker, c));
 }
 
 bool PlansFromCatalog(const Candidate&, const CommandEntry& entry, commands::Args) {
@@ -272,8 +241,7 @@ CheckResult CheckCommand(Worker& worker, const ClientCommand& command, std::stri
       // Who may send it?
       RequirePassword, AwaitStart, RequireRights, RestrictSubscribers,
       // Must it wait? A command that waits is checked again, so all up to here must be safe to repeat.
-      AwaitEarlierCommands, AwaitOtherSlots, AwaitBus, AwaitSubscriptions, AwaitEndOfPause, AwaitCatalog,
-      AwaitTurn,
+      AwaitEarlierCommands, AwaitBus, AwaitSubscriptions, AwaitEndOfPause, AwaitCatalog, AwaitTurn,
       // These refusals also make a later EXEC fail.
       RequireDiskSpace, RefuseWritesWhileFollowing, RedirectClusterClients, QueueAfterMulti,
       // Is this the right server?
