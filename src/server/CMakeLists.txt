@@ -24,6 +24,7 @@ orrery_module(server
     faces/cluster_map.cpp faces/endpoint.cpp faces/redirection.cpp faces/redirector.cpp faces/slot_map_replies.cpp
     scripts/library_set.cpp scripts/script_cache.cpp scripts/script_registry.cpp scripts/script_resolver.cpp
     scripts/confined_scripts.cpp scripts/library_changes.cpp scripts/batch_pipeline.cpp
+    scripts/convoy_policy.cpp scripts/pipeline_member.cpp
     follow/applier.cpp follow/cut_over.cpp follow/discovery.cpp follow/follower.cpp follow/following.cpp follow/link.cpp
     follow/node_environment.cpp follow/psync_parser.cpp follow/records.cpp follow/sweeps.cpp follow/translator.cpp
     clients/addition_order.cpp
@@ -35,7 +36,7 @@ orrery_module(server
     sentinel/sentinel_map.cpp sentinel/sentinel_replies.cpp sentinel/sentinel_watch.cpp
     worker/command_checks.cpp worker/sampler.cpp worker/script_hooks.cpp worker/script_kill.cpp worker/server.cpp
     worker/server_call.cpp worker/worker.cpp worker/client_review.cpp worker/user_editor.cpp worker/node_totals.cpp
-    worker/catalog_catch_up.cpp worker/pipeline_checks.cpp
+    worker/catalog_catch_up.cpp worker/pipeline_checks.cpp worker/pipeline_entry.cpp
     export/export_operation.cpp export/export_walk.cpp export/spool_file.cpp
     export/backup_file.cpp export/backup_rule.cpp export/backups.cpp export/cluster_export.cpp
     export/dump_file.cpp export/file_exporter.cpp export/rdb_file.cpp

@@ -9,8 +9,9 @@ namespace orrery::server {
 namespace {
 
 using testing::ElementsAre;
-using Confined = BatchPipeline::Confined;
-using enum BatchPipeline::Confined;
+using Confined = PipelineMember::Confined;
+using Kind = PipelineMember::Kind;
+using enum PipelineMember::Confined;
 
 class BatchPipelineTest : public testing::Test, private CommandRunner {
  protected:
@@ -23,8 +24,7 @@ class BatchPipelineTest : public testing::Test, private CommandRunner {
     commands::Statement statement{.args = replication::Arguments{"EVAL", "", std::to_string(keys.size())}};
     statement.script = std::make_shared<commands::Script>();
     for (const std::string& key : keys) statement.args.Append(key);
-    pipeline_->AddScript(std::move(statement), confined, {},
-                         [this](std::string reply) { replies_.push_back(std::move(reply)); });
+    AddMember(Kind::kScript, {std::move(statement)}, confined);
   }
   void AddTransaction(const std::vector<std::string>& keys, std::string_view command = "INCR",
                       Confined confined = kNever) {
@@ -33,8 +33,16 @@ class BatchPipelineTest : public testing::Test, private CommandRunner {
     for (const std::string& key : keys)
       statements.push_back({.spec = commands::CommandTable::Get().Find(command),
                             .args = replication::Arguments{command, key}});
-    pipeline_->AddTransaction(std::move(statements), confined, {},
-                              [this](std::string reply) { replies_.push_back(std::move(reply)); });
+    AddMember(Kind::kExec, std::move(statements), confined);
+  }
+  void AddCommand(std::initializer_list<std::string_view> words, Kind kind = Kind::kCommand) {
+    const replication::Arguments args(words);
+    AddMember(kind, {{.spec = commands::CommandTable::Get().Find(args[0]), .args = args}}, kNever);
+  }
+  void AddMember(Kind kind, std::vector<commands::Statement> statements, Confined confined) {
+    pipeline_->Add({kind, std::move(statements), confined, convoys_,
+                    [this](std::string reply) { replies_.push_back(std::move(reply)); }},
+                   {});
   }
   /// Ends the only running batch, and returns how many statements it had.
   size_t Answer(const std::string& reply) {
@@ -64,6 +72,7 @@ class BatchPipelineTest : public testing::Test, private CommandRunner {
 
   std::deque<Started> started_;
   std::vector<std::string> replies_;
+  bool convoys_ = false;
   bool writes_are_paused_ = false;
   std::function<void()> after_pause_;
   std::shared_ptr<BatchPipeline> pipeline_ = std::make_shared<BatchPipeline>(
@@ -81,8 +90,11 @@ class BatchPipelineTest : public testing::Test, private CommandRunner {
   void RunBatch(commands::Batch batch, const Caller& /*caller*/, Done done) override {
     started_.push_back({std::move(batch), std::move(done)});
   }
-  void Run(const commands::CommandSpec& /*command*/, commands::Args /*args*/, const Caller& /*caller*/,
-           Done /*done*/) override {}
+  void Run(const commands::CommandSpec& command, commands::Args args, const Caller& /*caller*/,
+           Done done) override {
+    started_.push_back({{}, std::move(done)});
+    started_.back().batch.statements.push_back({.spec = &command, .args = replication::Arguments(args)});
+  }
   void Watch(std::string_view /*key*/, const Caller& /*caller*/, Done /*done*/) override {}
   void Replay(commands::ReplayJobPtr /*job*/, const commands::ReplayOptions& /*options*/,
               commands::ReplayDone /*done*/) override {}
@@ -199,6 +211,19 @@ TEST_F(BatchPipelineTest, APauseHoldsAWaitingConfinedScriptBack) {
   EXPECT_THAT(RunningKeys(), ElementsAre("{a}1"));
 }
 
+// Regression: the end of the pause found the pipeline freed.
+TEST_F(BatchPipelineTest, AClientMayEndDuringAPause) {
+  for (const char* key : {"a", "b", "{a}1"}) Add({key}, kIfOneSlot);
+  writes_are_paused_ = true;
+  AnswerOldest(":1\r\n");
+  pipeline_->Abandon();
+  Answer(":1\r\n");
+  ASSERT_TRUE(pipeline_->empty());
+  pipeline_.reset();
+  std::exchange(after_pause_, nullptr)();
+  EXPECT_TRUE(started_.empty());
+}
+
 TEST_F(BatchPipelineTest, AScriptThatMayTouchAnyKeyRunsAlone) {
   Add({"a"}, kIfOneSlot);
   Add({"b"});
@@ -305,6 +330,129 @@ TEST_F(BatchPipelineTest, ScriptsOfAClosedClientDoNotStart) {
   Answer(":1\r\n");
   EXPECT_THAT(replies_, ElementsAre(":1\r\n", ""));
   EXPECT_TRUE(started_.empty());
+}
+
+class ConvoyTest : public BatchPipelineTest {
+ protected:
+  /// A first transaction runs, so that the next members wait.
+  ConvoyTest() {
+    convoys_ = true;
+    AddTransaction({"first"});
+  }
+  void EndFirst() {
+    Answer("*1\r\n:0\r\n");
+    replies_.clear();
+  }
+  void AddTransactions(int count) {
+    for (int i = 0; i < count; ++i) AddTransaction({std::to_string(i)});
+  }
+};
+
+TEST_F(ConvoyTest, EachMemberGetsItsOwnReply) {
+  AddCommand({"GET", "a"});
+  AddTransaction({"b", "c"});
+  AddCommand({"MSET", "d", "1", "e", "1"}, Kind::kTransaction);
+  EndFirst();
+  EXPECT_TRUE(started_.at(0).batch.gives_way);
+  EXPECT_FALSE(started_.at(0).batch.is_pipeline);
+  EXPECT_EQ(Answer("*4\r\n$-1\r\n:1\r\n-ERR x\r\n+OK\r\n"), 4u);
+  EXPECT_THAT(replies_, ElementsAre("$-1\r\n", "*2\r\n:1\r\n-ERR x\r\n", "+OK\r\n"));
+}
+
+TEST_F(ConvoyTest, CommandsThatOverlapAnywayNeedNone) {
+  for (const char* key : {"a", "b", "c", "d", "e"}) AddCommand({"SET", key, "1"});
+  AddCommand({"LPUSH", "q", "a"}, Kind::kAddition);
+  AddCommand({"GET", "a"});
+  Add({"a"}, kIfOneSlot);
+  EndFirst();
+  for (const size_t at_once : {5, 2, 1}) {
+    ASSERT_EQ(started_.size(), at_once);
+    for (size_t i = 0; i < at_once; ++i) EXPECT_EQ(AnswerOldest(":1\r\n"), 1u);
+  }
+  EXPECT_TRUE(pipeline_->empty());
+}
+
+TEST_F(ConvoyTest, NeverHasBothScriptsAndExecs) {
+  for (const char* key : {"a", "b"}) {
+    Add({key}, kIfOneSlot);
+    AddCommand({"GET", key});
+  }
+  AddTransaction({"c"});
+  EndFirst();
+  EXPECT_TRUE(started_.at(0).batch.is_pipeline);
+  EXPECT_EQ(Answer("*1\r\n:1\r\n"), 4u);
+  EXPECT_THAT(replies_, ElementsAre(":1\r\n"));
+  EXPECT_EQ(Answer("$-1\r\n"), 1u);
+}
+
+TEST_F(ConvoyTest, RestsLongerAfterEachFailure) {
+  AddTransactions(30);
+  EndFirst();
+  for (const int rest : {2, 8}) {
+    EXPECT_GT(Answer("-TRYAGAIN x\r\n"), 1u);
+    for (int i = 0; i < rest; ++i) EXPECT_EQ(Answer("*1\r\n:1\r\n"), 1u);
+  }
+  EXPECT_EQ(started_.at(0).batch.statements.size(), 20u);
+  EXPECT_THAT(replies_, testing::Each("*1\r\n:1\r\n"));
+}
+
+TEST_F(ConvoyTest, InDoubtOnlyAHarmlessTailRunsAgain) {
+  AddCommand({"SET", "a", "1"});
+  AddCommand({"INCR", "b"});
+  AddCommand({"GET", "c"});
+  AddCommand({"MSET", "d", "1", "e", "1"}, Kind::kTransaction);
+  AddCommand({"MSET", "e", "2", "f", "2"}, Kind::kTransaction);
+  EndFirst();
+  started_.at(0).batch.failure->may_be_applied = true;
+  const std::string unknown = "-UNKNOWN x\r\n";
+  EXPECT_EQ(Answer(unknown), 5u);
+  for (const char* reply : {"$-1\r\n", "+OK\r\n", "-NOREPLICAS x\r\n"}) EXPECT_EQ(Answer(reply), 1u);
+  EXPECT_THAT(replies_, ElementsAre(unknown, unknown, "$-1\r\n", "+OK\r\n", unknown));
+}
+
+TEST_F(ConvoyTest, InDoubtNoReadRunsAgainThatCouldSeeALaterWrite) {
+  AddTransaction({"a", "b"}, "GET");
+  AddCommand({"MSET", "b", "1", "c", "1"}, Kind::kTransaction);
+  EndFirst();
+  started_.at(0).batch.failure->may_be_applied = true;
+  EXPECT_EQ(Answer("-UNKNOWN x\r\n"), 3u);
+  Answer("+OK\r\n");
+  EXPECT_THAT(replies_, ElementsAre("-UNKNOWN x\r\n", "+OK\r\n"));
+}
+
+TEST_F(ConvoyTest, InDoubtAReadKeepsWhatItHasSeenUnlessItsConvoyWroteThat) {
+  AddCommand({"GET", "a"});
+  AddTransaction({"a", "b"});
+  AddCommand({"GET", "b"});
+  AddCommand({"GET", "c"});
+  AddTransaction({"d"});
+  EndFirst();
+  *started_.at(0).batch.failure = {
+      .may_be_applied = true, .reply_if_applied = "*6\r\n:1\r\n:2\r\n:3\r\n:3\r\n:4\r\n:5\r\n", .killed = {}};
+  const std::string unknown = "-UNKNOWN x\r\n";
+  Answer(unknown);
+  EXPECT_THAT(replies_, ElementsAre(":1\r\n", unknown, unknown, ":4\r\n", unknown));
+}
+
+TEST(ConvoyPolicyTest, TakesCommandsOnlyWhileShortRunsAlternateWithTransactions) {
+  ConvoyPolicy policy;
+  const auto takes_after_run = [&](int commands) {
+    for (int i = 0; i < commands; ++i) policy.OnPlainCommand();
+    policy.OnTransaction(/*may_join_convoy=*/true);
+    return policy.TakesCommands();
+  };
+  EXPECT_FALSE(takes_after_run(1));
+  EXPECT_TRUE(takes_after_run(15));
+  EXPECT_FALSE(takes_after_run(16));
+  EXPECT_FALSE(takes_after_run(1));
+  policy.OnTransaction(/*may_join_convoy=*/false);
+  EXPECT_FALSE(takes_after_run(1));
+  EXPECT_TRUE(takes_after_run(1));
+  policy.OnWait();
+  policy.OnArrival(/*is_first=*/true);
+  EXPECT_TRUE(policy.TakesCommands());
+  policy.OnArrival(/*is_first=*/true);
+  EXPECT_FALSE(policy.TakesCommands());
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "simulation/sim_client.h"
 
+#include <format>
 #include <utility>
 
 #include "orrery/base/check.h"
@@ -80,6 +81,12 @@ void SimClient::Call(SimNode* node, uint64_t call, const Command& command, Done 
 void SimClient::Begin() {
   const Done finish = std::bind_front(&SimClient::Finish, this);
   if (command_[0] == "MULTI") return Ask(InMulti(StatementsOf(command_)), finish);
+  if (command_[0] == "PIPELINE") {
+    const std::vector<Command> commands = StatementsOf(command_);
+    return Ask(commands, [this, head = std::format("*{}\r\n", commands.size())](const std::string& last) {
+      Finish(head + earlier_replies_ + last);
+    });
+  }
   if (command_[0] != "CAS") return Ask({command_}, finish);
   Ask({{"WATCH", command_[1]}}, [this](const std::string& reply) {
     if (reply.starts_with('-')) return Finish(reply);
@@ -120,7 +127,11 @@ void SimClient::OnBytes(const std::string& bytes) {
     std::string reply = received_.substr(0, scanner.reply_bytes());
     received_.erase(0, reply.size());
     ORRERY_CHECK(replies_missing_ > 0);  // or the node has answered twice
-    if (--replies_missing_ == 0) std::exchange(on_reply_, nullptr)(std::move(reply));
+    if (--replies_missing_ > 0) {
+      earlier_replies_ += reply;
+    } else {
+      std::exchange(on_reply_, nullptr)(std::move(reply));
+    }
   }
 }
 

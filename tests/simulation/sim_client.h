@@ -17,6 +17,7 @@ class SimNode;
 /// be:
 ///
 ///   MULTI a ; b ; ...    runs the commands between MULTI and EXEC
+///   PIPELINE a ; b ; ... sends the commands at once, and replies with an array of their replies
 ///   CAS key other        increments the key with WATCH, GET and SET, and sets the other key in the same
 ///   EXEC.
 ///                        Replies with the new value, or with a null array if the key has changed.
@@ -48,6 +49,7 @@ class SimClient : public std::enable_shared_from_this<SimClient> {
   size_t loop_ = 0;
   runtime::StreamHandler* server_ = nullptr;  ///< null while there is no connection
   std::string received_;
+  std::string earlier_replies_;
   size_t replies_missing_ = 0;
   Done on_reply_;
 };

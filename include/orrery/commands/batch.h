@@ -94,6 +94,7 @@ inline constexpr uint64_t kPipelineMsMax = 25;
 /// What a caller must know before it runs the statements of a failed batch again.
 struct BatchFailure {
   bool may_be_applied = false;
+  std::string reply_if_applied;  ///< only for a batch that gives way and has held its slots
   std::optional<size_t> killed;  ///< the index of the statement that SCRIPT KILL has ended
 };
 
@@ -112,6 +113,9 @@ struct Batch {
   /// The statements are scripts that the client has sent one by one, so each gets a TIME of its own.
   /// After kPipelineMsMax, the batch commits what has run. Its reply then has fewer elements.
   bool is_pipeline = false;
+  /// The statements have nothing to do with each other, and the caller can run them one by one. So the batch
+  /// fails without effect if it loses a conflict or is stuck. It would keep others from all its slots.
+  bool gives_way = false;
   /// Optional; must stay valid until the reply. It has a meaning only if the batch as a whole fails.
   BatchFailure* failure = nullptr;
   /// When its only script began, if that has already run out of time in one slot.

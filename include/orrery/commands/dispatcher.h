@@ -120,4 +120,8 @@ class Dispatcher {
   DispatchEnvironment environment_;
 };
 
+/// Whether all requests of the command leave at once in a transaction, so that later ones cannot overtake
+/// them.
+bool TakesOneRound(const CommandSpec& spec, Args args);
+
 }  // namespace orrery::commands

@@ -14,10 +14,6 @@ namespace orrery::commands {
 inline constexpr size_t kGroupedWordsMax = 512;
 inline constexpr size_t kGroupedBytesMax = size_t{64} << 10;
 
-/// Whether all requests of the command leave at once in a transaction, so that later ones cannot overtake
-/// them.
-bool TakesOneRound(const CommandSpec& spec, Args args);
-
 /// Adds the slots of the command's keys.
 void DeclareSlots(const CommandSpec& spec, Args args, replication::Grouping* grouping);
 

@@ -178,7 +178,11 @@ void BatchRunner::RunJob(const std::shared_ptr<HeldJob>& job, Away away, Dispatc
         return std::make_shared<HeldBatch>(&environment_, attempt, job);
       },
       [this, job, away, done = std::move(done)](replication::Response response) {
-        if (response.reply == replication::kLostConflict) return RunJobUnlessChanged(job, away, done);
+        if (response.reply == replication::kLostConflict) {
+          if (!job->batch.gives_way) return RunJobUnlessChanged(job, away, done);
+          ORRERY_MARK("convoy gives way");
+          response.reply = "-TRYAGAIN the batch has given way\r\n";
+        }
         if (job->sole_slot && MayWorkWithoutAHold(response)) {
           // `away` points into the job.
           return RunInSlot(job->session, *job->sole_slot, SIZE_MAX, job->batch, away,

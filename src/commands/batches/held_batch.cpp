@@ -72,7 +72,9 @@ replication::Grouping HeldJob::Grouping() const {
       DeclareSlots(*statement.spec, args, &grouping);
     }
   }
-  if (!may_share) grouping.kind = kAlone;
+  if (!may_share || batch.gives_way) grouping.kind = kAlone;
+  grouping.ends_at_conflict = batch.gives_way && !ORRERY_MUTATION("convoys-take-turns");
+  grouping.ends_if_stuck = batch.gives_way && !ORRERY_MUTATION("stuck-convoys-keep-their-slots");
   if (!batch.watched.empty()) AddWatches(&grouping);
   return grouping;
 }
@@ -198,6 +200,7 @@ void HeldBatch::Commit() {
     for (const SlotId slot : attempt().ChangedSlots()) job_->batch.written->set(slot);
   }
   if (!job_->messages.empty()) job_->reply_on_commit = reply;
+  if (job_->batch.gives_way && job_->batch.failure != nullptr) job_->batch.failure->reply_if_applied = reply;
   attempt().Commit(std::move(reply));
 }
 

@@ -92,8 +92,17 @@ void TransactionRunner::RunWithHolds(WaitingTransaction transaction) {
   const Grouping::Slots& slots = transaction.grouping.slots;
   if (slots.empty()) running.later_kind = transaction.grouping.kind;
   running.ends_at_conflict = transaction.grouping.ends_at_conflict;
+  if (transaction.grouping.ends_if_stuck) running.on_stuck = [this, id] { GiveWay(id); };
   running.footprint = Footprint::Of(slots, context_.options.wide_slots_min);
   running.footprint.is_wide() ? AwaitTurn(&running) : StartAttempt(&running);
+}
+
+// Does nothing to a transaction that is committing.
+void TransactionRunner::GiveWay(const TransactionId& id) {
+  const auto it = running_.find(id);
+  if (it == running_.end() || it->second.attempt == nullptr) return;
+  it->second.ends_at_restart = true;
+  std::shared_ptr(it->second.attempt)->Restart();
 }
 
 // May end the transaction.
@@ -137,6 +146,8 @@ void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending e
   if (ending.commit_us) pace_.OnCommit(*ending.commit_us);
   if (ending.response) return Finish(running, std::move(*ending.response));
   ++context_.stats.transaction_restarts;
+  if (running->ends_at_restart || (ending.contended && running->ends_at_conflict))
+    return Finish(running, {Outcome::kReply, std::string(kLostConflict)});
   if (ending.contended) return OnYield(running, *ending.contended, ending.slots);
   if (ending.is_restart) return StartAttempt(running);
   if (ending.misguessed) return OnWrongGuess(running, *ending.misguessed);
@@ -155,7 +166,6 @@ void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending e
 
 // The transaction keeps its age. Sooner or later it is the oldest one, and then it never yields.
 void TransactionRunner::OnYield(Running* running, SlotId contended, const std::vector<SlotId>& slots) {
-  if (running->ends_at_conflict) return Finish(running, {Outcome::kReply, std::string(kLostConflict)});
   if (running->later_kind != Grouping::Kind::kAlone && !ORRERY_MUTATION("undeclared-slots-get-no-line"))
     return MoveToLine(running, contended);
   if (running->contended) load_.OnLostAgain(running->options.id.transaction);

@@ -51,6 +51,7 @@ class TransactionRunner final : public Transactions {
     /// If it has declared no slot: what it may share once it has found a contended one.
     Grouping::Kind later_kind = Grouping::Kind::kAlone;
     bool ends_at_conflict = false;
+    bool ends_at_restart = false;
     Footprint footprint;
     std::optional<size_t> member_width;
     /// nullptr: it waits for its turn, or else the next tick starts one.
@@ -74,6 +75,7 @@ class TransactionRunner final : public Transactions {
   bool MayRunInPlace() const;
   bool is_paused() const { return context_.view->roles.pause != Pause::kNone; }
   void RunWithHolds(WaitingTransaction transaction);
+  void GiveWay(const TransactionId& id);
   void AwaitTurn(Running* running);
   void StartAdmitted();
   void StartAttempt(Running* running, std::vector<SlotId> first = {});

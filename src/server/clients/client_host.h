@@ -41,8 +41,8 @@ class ClientHost {
   /// Called before each command, and again whenever one that waits may go on. With kRefused, sets *error to
   /// the reply without its "-".
   virtual CheckResult Check(const ClientCommand& command, std::string* error) = 0;
-  /// Runs a command that has a handler. Returns its reply, unless the handler has deferred it. The handler
-  /// may change *silent, which says that the client does not get the reply.
+  /// Runs a command that has a handler or joins the batches. Returns its reply, unless the handler has
+  /// deferred it. The handler may change *silent, which says that the client does not get the reply.
   virtual std::optional<std::string> RunHandler(const ClientCommand& command, bool* silent) = 0;
   /// The connection answers a command with an error and does not run it. entry is null if it is unknown.
   virtual void OnRejected(ClientConnection& client, const CommandEntry* entry) = 0;

@@ -9,6 +9,7 @@
 #include "server/clients/monitor_feed.h"
 #include "server/clients/refusal_record.h"
 #include "server/commands/handler_tools.h"
+#include "server/worker/pipeline_entry.h"
 
 namespace orrery::server {
 namespace {
@@ -74,11 +75,8 @@ void ExecOperation::StartInPipeline() {
   for (size_t i = 0; i < queue_.size(); ++i) AddStatement(i);
   if (batch_.statements.empty()) return OnBatchReply("*0\r\n");
   if (pipeline_->empty()) HoldOutput();
-  using enum BatchPipeline::Confined;
-  const bool may_overlap = worker_.config().ordered_pipelines == OrderedPipelines::kNone;
-  pipeline_->AddTransaction(
-      std::move(batch_.statements), may_overlap ? kIfFewSlots : kNever, client_.session().caller(),
-      [self = shared_from_this()](std::string reply) { self->OnBatchReply(std::move(reply)); });
+  AddExec(&worker_, &client_, std::move(batch_.statements),
+          [self = shared_from_this()](std::string reply) { self->OnBatchReply(std::move(reply)); });
 }
 
 // If the client has sent the whole transaction at once, it gets all replies in one packet. Replies to

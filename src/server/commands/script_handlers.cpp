@@ -3,9 +3,8 @@
 #include "orrery/base/text.h"
 #include "server/commands/handler_tools.h"
 #include "server/follow/following.h"
-#include "server/scripts/batch_pipeline.h"
 #include "server/scripts/script_resolver.h"
-#include "server/worker/pipeline_checks.h"
+#include "server/worker/pipeline_entry.h"
 #include "server/worker/script_kill.h"
 
 namespace orrery::server {
@@ -19,12 +18,7 @@ void CallScript(ServerCall& call) {
                        .Resolve(call.entry, call.args, session.options(), call.shared_args());
   if (!statement.ok()) return call.reply.Error(statement.status().message());
   session.PassRightsTo(&*statement);
-  using enum BatchPipeline::Confined;
-  const OrderedPipelines setting = call.worker.config().ordered_pipelines;
-  auto confined = setting == OrderedPipelines::kNone ? kIfFewSlots : kIfOneSlot;
-  if (OrdersAllWrites(setting) || !IsConfinedScript(call.worker, *statement->script)) confined = kNever;
-  PipelineOf(&call.worker, &call.client())
-      .AddScript(std::move(*statement), confined, session.caller(), call.DeferToPipeline().deliver);
+  AddScript(&call.worker, &call.client(), std::move(*statement), call.DeferToPipeline().deliver);
 }
 
 void ScriptLoad(ServerCall& call) {

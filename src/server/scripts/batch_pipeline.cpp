@@ -1,70 +1,17 @@
 #include "server/scripts/batch_pipeline.h"
 
 #include <algorithm>
-#include <iterator>
 #include <ranges>
 #include <utility>
 
-#include "orrery/base/sort_unique.h"
-#include "orrery/resp/reply_writer.h"
+#include "orrery/base/marks.h"
 
 namespace orrery::server {
-namespace {
 
-constexpr size_t kGroupBytesMax = size_t{256} << 10;
-// Bounds the search for busy slots.
-constexpr size_t kConfinedSlotsMax = 16;
-
-SlotList DeclaredSlots(const std::vector<commands::Statement>& statements) {
-  SlotList slots;
-  for (const commands::Statement& statement : statements) {
-    const auto args = commands::ViewsOf(statement.args);
-    statement.script ? AddSlotsOfKeys(commands::KeysOfScript(args), &slots)
-                     : AddSlotsOfKeys(*statement.spec, args, &slots);
-  }
-  SortUnique(&slots);
-  return slots;
-}
-
-}  // namespace
-
-bool BatchPipeline::Member::MayWrite() const {
-  return std::ranges::any_of(statements, [](const commands::Statement& statement) {
-    return statement.script ? statement.MayWrite() : statement.spec->counts_as_write();
-  });
-}
-
-// A batch in one slot needs no holds, so it joins only others of that slot.
-bool BatchPipeline::Member::BelongsWith(const Member& other) const {
-  if (!may_share || !other.may_share || is_exec != other.is_exec) return false;
-  return (slots.size() == 1) == (other.slots.size() == 1) && std::ranges::any_of(slots, [&](SlotId slot) {
-           return std::ranges::binary_search(other.slots, slot);
-         });
-}
-
-void BatchPipeline::AddScript(commands::Statement statement, Confined confined, const Caller& caller,
-                              CommandRunner::Done done) {
-  Member script{{}, std::move(done)};
-  script.statements.push_back(std::move(statement));
-  Enqueue(std::move(script), confined, caller);
-}
-
-void BatchPipeline::AddTransaction(std::vector<commands::Statement> statements, Confined confined,
-                                   const Caller& caller, CommandRunner::Done done) {
-  const auto names_all = [](const commands::Statement& one) { return NamesAllItsKeys(*one.spec); };
-  if (confined != Confined::kNever && !std::ranges::all_of(statements, names_all))
-    confined = Confined::kNever;
-  Enqueue({std::move(statements), std::move(done), /*is_exec=*/true}, confined, caller);
-}
-
-void BatchPipeline::Enqueue(Member member, Confined confined, const Caller& caller) {
+void BatchPipeline::Add(Member member, const Caller& caller) {
   if (unanswered_++ == 0) caller_ = caller;
   member.number = ++arrivals_;
-  member.bytes = commands::ArgumentBytes(member.statements);
-  member.may_share = member.bytes <= kGroupBytesMax;
-  if (member.may_share) member.slots = DeclaredSlots(member.statements);
-  member.is_confined = confined != Confined::kNever && !member.slots.empty() &&
-                       member.slots.size() <= (confined == Confined::kIfOneSlot ? 1 : kConfinedSlotsMax);
+  if (!member.is_plain()) convoys_.OnTransaction(member.may_join_convoy);
   queue_.push_back(std::move(member));
   Advance();
 }
@@ -72,26 +19,34 @@ void BatchPipeline::Enqueue(Member member, Confined confined, const Caller& call
 // An answer may make the connection add the next member, or end it.
 void BatchPipeline::Advance() {
   if (std::exchange(is_advancing_, true)) return;
-  while (!is_delayed_ && (AnswerNext() || RefuseFirst() || StartNext())) {
+  while (!is_delayed_ && (AnswerNext() || AnswerFirstUnstarted() || StartNext())) {
   }
   is_advancing_ = false;
 }
 
 // While others run, it is not known yet whether one of them overtakes the first.
-bool BatchPipeline::RefuseFirst() {
-  if (queue_.empty() || running_ > 0 || (queue_.front().error.empty() && !IsUnwanted(queue_.front())))
+bool BatchPipeline::AnswerFirstUnstarted() {
+  if (queue_.empty() || running_ > 0 || (queue_.front().answer.empty() && !IsUnwanted(queue_.front())))
     return false;
   Member first = std::move(queue_.front());
   queue_.pop_front();
-  Answer(std::move(first.done), std::move(first.error));
+  Answer(std::move(first.done), std::move(first.answer));
   return true;
 }
 
 bool BatchPipeline::StartNext() {
-  if (queue_.empty() || is_exclusive_ || is_paused_) return false;
-  const Positions positions = ChooseGroup();
+  if (queue_.empty() || is_paused_) return false;
+  Positions positions = ChooseConvoy();
+  const bool is_convoy = !positions.empty();
+  if (!is_convoy) positions = ChooseGroup();
   if (positions.empty() || AwaitsPause(positions)) return false;
+  if (is_convoy) {
+    ORRERY_MARK("convoy starts");
+  } else if (running_ == 0) {
+    convoys_.OnStep();
+  }
   const auto group = std::make_shared<Group>();
+  group->is_convoy = is_convoy;
   group->members.reserve(positions.size());
   for (const size_t position : positions) {
     const auto member = queue_.begin() + static_cast<ptrdiff_t>(position - group->members.size());
@@ -102,20 +57,33 @@ bool BatchPipeline::StartNext() {
   return true;
 }
 
+BatchPipeline::Positions BatchPipeline::ChooseConvoy() const {
+  if (running_ > 0 || is_abandoned_ || caller_.own_slots_only) return {};
+  const auto first =
+      std::views::iota(size_t{0}, convoys_.LengthFor(queue_, runner_.running_scripts().size()));
+  return {first.begin(), first.end()};
+}
+
 // The first member that need not wait, and those that can go with it.
-BatchPipeline::Positions BatchPipeline::ChooseGroup() {
-  const size_t slots_of_running = busy_.size();
+BatchPipeline::Positions BatchPipeline::ChooseGroup() const {
+  const Member& first = queue_.front();
+  if (first.kind == Member::Kind::kCommand && running_ == running_plain_ && first.answer.empty() &&
+      !IsUnwanted(first))
+    return {0};
+  if (running_ > running_confined_) return {};
+  SlotList passed;
+  const auto is_taken = [&](SlotId slot) {
+    return std::ranges::contains(busy_, slot) || std::ranges::contains(passed, slot);
+  };
   Positions chosen;
   size_t bytes = 0;
   bool is_confined = true, overtakes = running_ > 0;
   for (size_t i = 0; i < queue_.size() && chosen.size() < kGroupMax && !IsUnwanted(queue_[i]); ++i) {
     const Member& member = queue_[i];
-    const bool is_free = member.is_confined
-                             ? std::ranges::find_first_of(member.slots, busy_) == member.slots.end()
-                             : !overtakes;
-    if (is_free && member.error.empty() &&
+    const bool is_free = member.is_confined ? std::ranges::none_of(member.slots, is_taken) : !overtakes;
+    if (is_free && member.answer.empty() &&
         (chosen.empty() ||
-         (bytes + member.bytes <= kGroupBytesMax && member.BelongsWith(queue_[chosen[0]])))) {
+         (bytes + member.bytes <= Member::kSharedBytesMax && member.BelongsWith(queue_[chosen[0]])))) {
       chosen.push_back(i);
       bytes += member.bytes;
       is_confined = is_confined && member.is_confined;
@@ -123,58 +91,76 @@ BatchPipeline::Positions BatchPipeline::ChooseGroup() {
     }
     if (!is_confined || !member.is_confined) break;
     overtakes = true;
-    busy_.append_range(member.slots);  // for the rest of this search
+    passed.insert(passed.end(), member.slots.begin(), member.slots.end());
   }
-  busy_.resize(slots_of_running);
   return chosen;
 }
 
 // The connection has checked each member when it arrived, but a pause may have begun since.
 bool BatchPipeline::AwaitsPause(const Positions& positions) {
   const bool may_write = std::ranges::any_of(positions, [this](size_t i) { return queue_[i].MayWrite(); });
-  // A client with a waiting member stays in its list, and so does its pipeline.
-  return is_paused_ = await_pause_(may_write, [this] { shared_from_this()->ResumeAfterPause(); });
+  return is_paused_ = await_pause_(may_write, [self = shared_from_this()] { self->ResumeAfterPause(); });
 }
 
 void BatchPipeline::ResumeAfterPause() {
   is_paused_ = false;
   for (Member& member : queue_) {
-    if (!is_abandoned_ && member.error.empty()) member.error = recheck_(&member.statements, member.is_exec);
+    if (!is_abandoned_ && member.answer.empty())
+      member.answer = recheck_(&member.statements, member.kind == Member::Kind::kExec);
   }
   Advance();
 }
 
 void BatchPipeline::Start(const GroupPtr& group) {
   ++running_;
-  for (const Member& member : group->members) {
-    if (member.is_confined) busy_.append_range(member.slots);
-    is_exclusive_ = is_exclusive_ || !member.is_confined;
+  group->is_confined = !group->is_convoy && std::ranges::all_of(group->members, &Member::is_confined);
+  if (group->is_confined) {
+    ++running_confined_;
+    for (const Member& member : group->members) busy_.append_range(member.slots);
   }
-  Member& first = group->members.front();
-  const size_t count = group->members.size();
+  auto done = [self = shared_from_this(), group](std::string reply) {
+    self->OnReply(group, std::move(reply));
+  };
+  const Member& first = group->members.front();
+  if (group->is_convoy || first.is_batch())
+    return runner_.RunBatch(BatchOf(group.get()), caller_, std::move(done));
+  if (first.is_plain()) ++running_plain_;
+  if (written_ != nullptr && first.MayWrite()) {
+    for (const SlotId slot : first.slots) written_->set(slot);
+  }
+  Caller caller = caller_;
+  caller.is_pipelined = first.is_plain();
+  runner_.Run(*first.statements[0].spec, commands::ViewsOf(first.statements[0].args), caller,
+              std::move(done));
+}
+
+commands::Batch BatchPipeline::BatchOf(Group* group) const {
+  auto& members = group->members;
+  const auto has = [&](Member::Kind kind) { return std::ranges::contains(members, kind, &Member::kind); };
   commands::Batch batch;
-  batch.is_exec = count > 1 || first.is_exec;
-  batch.is_pipeline = count > 1 && !first.is_exec;  // which may end after any statement
+  batch.is_exec = members.size() > 1 || has(Member::Kind::kExec);
+  batch.is_pipeline = members.size() > 1 && has(Member::Kind::kScript);
+  batch.gives_way = group->is_convoy;
   batch.written = written_;
   batch.failure = &group->failure;
-  if (count == 1) {
-    batch.statements = std::move(first.statements);
-  } else {
-    batch.statements.reserve(count * first.statements.size());
-    for (const Member& member : group->members) batch.statements.append_range(member.statements);
+  if (members.size() == 1) {
+    batch.statements = std::move(members[0].statements);
+    return batch;
   }
-  runner_.RunBatch(std::move(batch), caller_, [self = shared_from_this(), group](std::string reply) {
-    self->OnReply(group, std::move(reply));
-  });
+  batch.statements.reserve(members.size() * members[0].statements.size());
+  for (const Member& member : members) batch.statements.append_range(member.statements);
+  return batch;
 }
 
 void BatchPipeline::OnReply(const GroupPtr& group, std::string reply) {
-  --running_;
-  is_exclusive_ = false;
   auto& members = group->members;
-  for (const Member& member : members) {
-    if (!member.is_confined) continue;
-    for (const SlotId slot : member.slots) std::erase(busy_, slot);
+  --running_;
+  if (!group->is_convoy && members[0].is_plain()) --running_plain_;
+  if (group->is_confined) {
+    --running_confined_;
+    for (const Member& member : members) {
+      for (const SlotId slot : member.slots) std::erase(busy_, slot);
+    }
   }
   group->reply = std::move(reply);
   for (const size_t ended = CountEnded(group.get()); members.size() > ended; members.pop_back()) {
@@ -188,34 +174,36 @@ void BatchPipeline::OnReply(const GroupPtr& group, std::string reply) {
   Advance();
 }
 
-// How many of the first members the reply is for. The others must start again.
+// How many of the first members the reply is for. The others go back into the queue.
 size_t BatchPipeline::CountEnded(Group* group) {
+  if (group->members.size() == 1) return 1;
+  if (!group->elements.emplace(group->reply, resp::kNoReplyLimits).is_aggregate()) {
+    OnFailed(group);
+    return 0;
+  }
+  if (group->is_convoy) convoys_.OnSuccess();
+  return std::min<uint64_t>(group->members.size(), group->elements->count());
+}
+
+// As far as that is safe, each member gets its own chance, and so its own error.
+void BatchPipeline::OnFailed(Group* group) {
   auto& members = group->members;
-  if (members.size() == 1) return 1;
-  if (group->elements.emplace(group->reply, resp::kNoReplyLimits).is_aggregate())
-    return std::min<uint64_t>(members.size(), group->elements->count());
-  group->elements.reset();
-  if (group->failure.may_be_applied && std::ranges::any_of(members, &Member::MayWrite)) return members.size();
-  // Nothing was applied, so each member gets its own chance, and its own error.
-  for (Member& member : members) member.may_share = false;
-  if (group->failure.killed) members[*group->failure.killed].error = group->reply;
-  return 0;
+  const bool may_be_applied = group->failure.may_be_applied;
+  if (group->is_convoy) convoys_.OnFailure();
+  if (group->failure.killed) members[*group->failure.killed].answer = group->reply;
+  for (Member& member : members) member.may_share = group->is_convoy && !may_be_applied;
+  if (!may_be_applied) return;
+  last_effective_ = std::max(last_effective_, members.back().number);
+  DecideInDoubt(members, group->reply, group->failure.reply_if_applied);
 }
 
 bool BatchPipeline::AnswerNext() {
   if (ended_.empty()) return false;
   const GroupPtr group = ended_.front();
   Member& member = group->members[group->answered++];
-  const bool is_last = group->answered == group->members.size();
-  if (is_last) ended_.erase(ended_.begin());
-  std::string reply;
-  if (group->elements) {
-    if (member.is_exec) resp::ReplyWriter(&reply).Array(member.statements.size());
-    for (size_t i = 0; i < member.statements.size(); ++i)
-      reply += group->elements->Next().value_or("-ERR the command's reply is malformed\r\n");
-  } else {
-    reply = is_last ? std::move(group->reply) : group->reply;
-  }
+  if (group->answered == group->members.size()) ended_.erase(ended_.begin());
+  std::string reply = group->elements ? member.TakeReply(&*group->elements) : std::move(group->reply);
+  if (!member.doubt.empty() && reply.starts_with('-')) reply = std::move(member.doubt);
   Answer(std::move(member.done), std::move(reply));
   return true;
 }

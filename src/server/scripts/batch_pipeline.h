@@ -13,15 +13,18 @@
 
 #include "orrery/resp/reply_scanner.h"
 #include "server/ports/command_runner.h"
-#include "server/session/key_slots.h"
+#include "server/scripts/convoy_policy.h"
+#include "server/scripts/pipeline_member.h"
 
 namespace orrery::server {
 
-/// The scripts and transactions that one client has sent in a row, and that have no reply yet. Each sees what
-/// the earlier ones did. *Confined* ones cannot affect each other unless they share a slot, so they run side
-/// by side, and may overtake each other. All others run alone. Those of one kind that wait for the same slots
-/// run as one batch, so that they share its round trips and its commit. Owned by the client's session, and by
-/// the callbacks of the running batches.
+/// The scripts and transactions that one client has sent in a row, and that have no reply yet. A few commands
+/// may be between them. Each sees what the earlier ones did. *Confined* ones cannot affect each other unless
+/// they share a slot, so they run side by side, and may overtake each other. Neighbouring commands overlap as
+/// they do elsewhere. All others run alone.
+///
+/// Those that wait for the same slots run as one batch, so that they share its round trips and its commit.
+/// So does a convoy (ConvoyPolicy). Owned by the client's session, and by the callbacks of what runs.
 class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
  public:
   /// Returns true if CLIENT PAUSE holds such a batch back now. It then calls `retry` when the pause ends.
@@ -30,9 +33,6 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   /// Returns the reply for a script or transaction that may no longer run, or else an empty string. A pause
   /// may last long, so the pipeline asks this after one.
   using Recheck = std::function<std::string(std::vector<commands::Statement>* statements, bool is_exec)>;
-
-  /// When a script or transaction counts as confined to the slots that it declares.
-  enum class Confined : uint8_t { kNever, kIfOneSlot, kIfFewSlots };
 
   /// written: see Batch.
   BatchPipeline(CommandRunner* runner, std::bitset<kSlotCount>* written, AwaitPause await_pause,
@@ -44,12 +44,10 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
 
   bool empty() const { return unanswered_ == 0 && !is_delayed_; }
   bool is_full() const { return unanswered_ >= 2 * kGroupMax; }
-  /// Calls done as CommandRunner::RunBatch does. REQUIRES: all in the pipeline have the same caller.
-  void AddScript(commands::Statement statement, Confined confined, const Caller& caller,
-                 CommandRunner::Done done);
-  /// The same for the commands of an EXEC. REQUIRES: none of them is a script.
-  void AddTransaction(std::vector<commands::Statement> statements, Confined confined, const Caller& caller,
-                      CommandRunner::Done done);
+  ConvoyPolicy& convoys() { return convoys_; }
+  /// Calls its `done` as the CommandRunner does. REQUIRES: all in the pipeline have the same caller, and no
+  /// EXEC has a script.
+  void Add(PipelineMember member, const Caller& caller);
   /// For a `done` that needs more turns: its member counts as unanswered until EndDelay, and the next
   /// one waits. REQUIRES: the member is a transaction, and its `done` has been called.
   void Delay() { is_delayed_ = true; }
@@ -63,44 +61,34 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   /// A longer batch would keep other clients from its slots for too long.
   static constexpr size_t kGroupMax = 32;
 
-  /// A script or a transaction.
-  struct Member {
-    std::vector<commands::Statement> statements;
-    CommandRunner::Done done;
-    bool is_exec = false;
-    bool is_confined = false;
-    bool may_share = false;  ///< false if it is large, or if its group has failed
-    size_t bytes = 0;        ///< of its arguments
-    SlotList slots = {};     ///< that it declares, sorted and distinct; empty if it is large
-    uint64_t number = 0;     ///< in the order of arrival
-    std::string error = {};  ///< the reply, if it was killed with its group or refused after a pause
-
-    bool MayWrite() const;
-    bool BelongsWith(const Member& other) const;
-  };
+  using Member = PipelineMember;
 
   /// Members that run as one batch, and then get their parts of its reply.
   struct Group {
     absl::InlinedVector<Member, 1> members;
     commands::BatchFailure failure;
     std::string reply;
-    std::optional<resp::ElementWalker> elements;  ///< of the reply, unless each member gets all of it
+    std::optional<resp::ElementWalker> elements;  ///< of the reply, if there are several members
     size_t answered = 0;
+    bool is_convoy = false;
+    bool is_confined = false;
   };
   using GroupPtr = std::shared_ptr<Group>;
   using Positions = absl::InlinedVector<size_t, kGroupMax>;
 
-  void Enqueue(Member member, Confined confined, const Caller& caller);
   void Advance();
   bool IsUnwanted(const Member& member) const { return is_abandoned_ && member.number > last_effective_; }
-  bool RefuseFirst();
+  bool AnswerFirstUnstarted();
   bool StartNext();
-  Positions ChooseGroup();
+  Positions ChooseConvoy() const;
+  Positions ChooseGroup() const;
   bool AwaitsPause(const Positions& positions);
   void ResumeAfterPause();
   void Start(const GroupPtr& group);
+  commands::Batch BatchOf(Group* group) const;
   void OnReply(const GroupPtr& group, std::string reply);
-  static size_t CountEnded(Group* group);
+  size_t CountEnded(Group* group);
+  void OnFailed(Group* group);
   bool AnswerNext();
   void Answer(CommandRunner::Done done, std::string reply);
 
@@ -109,14 +97,16 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   const AwaitPause await_pause_;
   const Recheck recheck_;
   Caller caller_;
+  ConvoyPolicy convoys_;
   std::deque<Member> queue_;     ///< those that wait for their start, in the order of arrival
   std::vector<SlotId> busy_;     ///< the slots of the running members that are confined
   std::vector<GroupPtr> ended_;  ///< whose members wait for their answers
   size_t running_ = 0;           ///< groups
+  size_t running_confined_ = 0;  ///< of these
+  size_t running_plain_ = 0;     ///< of these
   size_t unanswered_ = 0;        ///< members
   uint64_t arrivals_ = 0;
   uint64_t last_effective_ = 0;  ///< the latest member that has run or has been overtaken
-  bool is_exclusive_ = false;    ///< a member runs that is not confined
   bool is_advancing_ = false;
   bool is_paused_ = false;
   bool is_delayed_ = false;

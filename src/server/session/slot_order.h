@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "orrery/base/slot.h"
 #include "server/session/key_slots.h"
@@ -44,14 +45,16 @@ class SlotOrder {
     return (use.kind == Kind::kCommand || !commands_.HasAny(use.slots)) &&
            (use.kind == Kind::kBatch || !batches_.HasAny(use.slots));
   }
-  void Add(const Use& use) {
-    if (use.kind != Kind::kBatch) commands_.Add(use.slots);
-    if (use.kind != Kind::kCommand) batches_.Add(use.slots);
-    latest_has_own_slots_ = use.kind == Kind::kRounds;
-    if (latest_has_own_slots_) ++with_rounds_;
+  /// The use of the next command, which may still have to wait for something else.
+  void Plan(Use use) { planned_ = std::move(use); }
+  /// That command runs.
+  void AddPlanned() {
+    if (planned_.kind != Kind::kBatch) commands_.Add(planned_.slots);
+    if (planned_.kind != Kind::kCommand) batches_.Add(planned_.slots);
+    if (planned_.kind == Kind::kRounds) ++with_rounds_;
   }
   /// If so, later commands need not wait for the latest one, although it takes rounds.
-  bool latest_has_own_slots() const { return latest_has_own_slots_; }
+  bool latest_has_own_slots() const { return planned_.kind == Kind::kRounds; }
 
  private:
   /// Each of them may hold large keys in memory.
@@ -82,7 +85,7 @@ class SlotOrder {
   Taken commands_;
   Taken batches_;
   size_t with_rounds_ = 0;
-  bool latest_has_own_slots_ = false;
+  Use planned_;
 };
 
 }  // namespace orrery::server

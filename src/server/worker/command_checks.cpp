@@ -173,6 +173,11 @@ CheckResult TrackReads(const Candidate& c) {
   return kRun;
 }
 
+CheckResult TellPipeline(const Candidate& c) {
+  NoteInPipeline(c.worker, c);
+  return kRun;
+}
+
 /// Runs the checks in order, until one does not let the command run. A template, so that they are inlined.
 template <auto... kChecks>
 CheckResult FirstObjection(const Candidate& candidate) {
@@ -204,12 +209,12 @@ std::string ResolveAgain(Worker& worker, const Session& session, const CommandEn
   return {};
 }
 
-std::string RefusalAfterPause(Worker& worker, ClientConnection& client, commands::Statement* statement) {
+std::string RefusalAfterPause(Worker& worker, ClientConnection& client, commands::Statement* statement,
+                              bool is_exec) {
   const Session& session = client.session();
   const auto args = commands::ViewsOf(statement->args);
   if (const auto refusal = session.CheckRights(*statement->spec, args, statement->db)) {
-    RecordRefusal(worker, &client, statement->script ? "toplevel" : "multi", *session.restriction(),
-                  *refusal);
+    RecordRefusal(worker, &client, is_exec ? "multi" : "toplevel", *session.restriction(), *refusal);
     return refusal->ErrorForClient(session.account->name);
   }
   const CommandEntry& entry = worker.commands().EntryOf(*statement->spec);
@@ -226,7 +231,7 @@ std::string CheckAfterPause(Worker* worker, ClientConnection* client,
                             std::vector<commands::Statement>* statements, bool is_exec) {
   std::string reply;
   for (commands::Statement& statement : *statements) {
-    const std::string error = RefusalAfterPause(*worker, *client, &statement);
+    const std::string error = RefusalAfterPause(*worker, *client, &statement, is_exec);
     if (error.empty()) continue;
     resp::ReplyWriter(&reply).Error(is_exec ? ExecAbortBecauseOf(error) : error);
     break;
@@ -247,7 +252,7 @@ CheckResult CheckCommand(Worker& worker, const ClientCommand& command, std::stri
       // Is this the right server?
       RequireClusterSupport,
       // It runs. Who must know?
-      ShowToMonitors, TrackReads>({command, worker, command.client.session(), error});
+      ShowToMonitors, TrackReads, TellPipeline>({command, worker, command.client.session(), error});
 }
 
 }  // namespace orrery::server

@@ -5,8 +5,8 @@
 
 #include "orrery/commands/dispatcher.h"
 #include "server/clients/monitor_feed.h"
-#include "server/scripts/batch_pipeline.h"
 #include "server/scripts/script_resolver.h"
+#include "server/worker/pipeline_entry.h"
 #include "server/worker/worker.h"
 
 namespace orrery::server {
@@ -29,8 +29,30 @@ class Arrival {
         setting_(worker->config().ordered_pipelines) {}
 
   bool MustWait() {
-    if (setting_ == OrderedPipelines::kNone || session_.slot_order != nullptr) return MustWaitForOwnSlots();
-    return MustWaitForAll() || (OrdersAllWrites(setting_) && MustWaitForOtherSlots());
+    session_.joins_batches = false;
+    if (session_.slot_order != nullptr && setting_ != OrderedPipelines::kNone) {
+      if (client_.has_pending_replies()) return true;
+      session_.slot_order.reset();
+    }
+    if (setting_ == OrderedPipelines::kNone) return MustWaitForOwnSlots();
+    if (OrdersAllWrites(setting_)) return MustWaitForAll() || MustWaitForOtherSlots();
+    const bool may_take_rounds = entry_.spec->routing != commands::RoutingPolicy::kOneKey;
+    if (has_batches() || may_take_rounds) session_.joins_batches = MayJoinBatches();
+    const bool must_wait = !session_.joins_batches && MustWaitForAll();
+    if (must_wait && session_.batches != nullptr) session_.batches->convoys().OnWait();
+    return must_wait;
+  }
+
+  [[gnu::noinline]] void OnRun() {
+    if (session_.slot_order != nullptr) {
+      if (entry_.Is(Role::kMulti)) return;
+      session_.slot_order->AddPlanned();
+      if (has_batches() && !IsBatch()) session_.batches->OnOvertaken();
+      return;
+    }
+    ConvoyPolicy& convoys = session_.batches->convoys();
+    convoys.OnArrival(!client_.has_pending_replies());
+    if (entry_.handler == nullptr && !client_.RunsAlone(entry_, args_)) convoys.OnPlainCommand();
   }
 
  private:
@@ -46,6 +68,14 @@ class Arrival {
   bool MayBatchesOverlap() const {
     return !(has_batches() && session_.batches->is_full()) && !session_.tracking.is_on &&
            !IsMonitored(worker_);
+  }
+
+  // A command that would have to wait, or would make others wait, may become part of a convoy instead.
+  [[gnu::noinline]] bool MayJoinBatches() const {
+    if (entry_.handler != nullptr || is_queued() || session_.face == Face::kCluster) return false;
+    if (!has_batches() && (client_.has_pending_replies() || !client_.is_pipelined())) return false;
+    if (!MayBatchesOverlap() || !FitsConvoy(*entry_.spec, args_)) return false;
+    return client_.RunsAlone(entry_, args_) || (has_batches() && session_.batches->convoys().TakesCommands());
   }
 
   bool MustWaitForAll() const {
@@ -75,16 +105,11 @@ class Arrival {
       order = std::make_unique<SlotOrder>();
     }
     const bool is_first = !client_.has_pending_replies();
-    if (setting_ != OrderedPipelines::kNone) {
-      if (is_first) order.reset();
-      return !is_first || MustWait();
-    }
     if (is_first) order->Clear();
     if (PreparesBatch()) return MustWaitForAll();
-    const std::optional<SlotOrder::Use> use = FindUse();
+    std::optional<SlotOrder::Use> use = FindUse();
     if (use ? !is_first && !MayPass(*use) : MustWaitForAll()) return true;
-    order->Add(use.value_or({}));
-    if (has_batches() && !IsBatch()) session_.batches->OnOvertaken();
+    order->Plan(std::move(use).value_or({}));
     return false;
   }
 
@@ -141,9 +166,9 @@ bool MustAwaitEarlierCommands(Worker& worker, const ClientCommand& command) {
   return Arrival(&worker, command).MustWait();
 }
 
-// With `rename-command`, a name in the source may mean another command.
-bool IsConfinedScript(Worker& worker, const commands::Script& script) {
-  return worker.config().command_names.empty() && worker.scripts().confined().Contains(script);
+void NoteInPipeline(Worker& worker, const ClientCommand& command) {
+  const Session& session = command.client.session();
+  if (session.slot_order != nullptr || session.batches != nullptr) Arrival(&worker, command).OnRun();
 }
 
 }  // namespace orrery::server

@@ -1,17 +1,14 @@
 #pragma once
 
-#include "orrery/commands/batch.h"
 #include "server/clients/client_host.h"
 
 namespace orrery::server {
 
 class Worker;
 
-/// Whether the command must wait for earlier ones of its client. If not, it counts as running from now on.
-/// Safe to repeat.
+/// Whether the command must wait for earlier ones of its client. Sets Session::joins_batches. Safe to repeat.
 bool MustAwaitEarlierCommands(Worker& worker, const ClientCommand& command);
-
-/// Whether the script can touch only the keys that it declares.
-bool IsConfinedScript(Worker& worker, const commands::Script& script);
+/// The command has passed that and all other checks, and runs now.
+void NoteInPipeline(Worker& worker, const ClientCommand& command);
 
 }  // namespace orrery::server

@@ -1,8 +1,6 @@
 #include "server/worker/server_call.h"
 
 #include "orrery/commands/command_command.h"
-#include "server/scripts/batch_pipeline.h"
-#include "server/worker/command_checks.h"
 #include "server/worker/worker.h"
 
 namespace orrery::server {
@@ -21,17 +19,6 @@ ReplyTicket ServerCall::DeferAtConnection(bool runs_alone) {
 
 const std::shared_ptr<commands::BlockedCall>& ServerCall::Unblockable() {
   return connection->MakeBlockedCall();
-}
-
-BatchPipeline& PipelineOf(Worker* worker, ClientConnection* client) {
-  Session& session = client->session();
-  if (session.batches == nullptr) {
-    session.batches =
-        std::make_shared<BatchPipeline>(&worker->runner(), &session.written.All(),
-                                        std::bind_front(&ClientList::AwaitPause, &worker->clients()),
-                                        std::bind_front(CheckAfterPause, worker, client));
-  }
-  return *session.batches;
 }
 
 void Help(ServerCall& call) {

@@ -64,9 +64,6 @@ struct ServerCall {
   ReplyTicket DeferAtConnection(bool runs_alone);
 };
 
-/// Makes the pipeline if the session has none yet.
-BatchPipeline& PipelineOf(Worker* worker, ClientConnection* client);
-
 /// Implements a HELP subcommand from the descriptions in the command table.
 void Help(ServerCall& call);
 

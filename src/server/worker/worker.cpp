@@ -10,6 +10,7 @@
 #include "server/scripts/batch_pipeline.h"
 #include "server/worker/client_review.h"
 #include "server/worker/command_checks.h"
+#include "server/worker/pipeline_entry.h"
 #include "server/worker/script_hooks.h"
 #include "server/worker/script_kill.h"
 #include "server/worker/server_call.h"
@@ -111,7 +112,7 @@ std::optional<std::string> Worker::RunHandler(const ClientCommand& command, bool
   resp::ReplyWriter writer(&reply, client.session().protocol);
   ServerCall call{&client, client.session(), *this, command.entry, command.args, writer, &command};
   call.silent = *silent;
-  command.entry.handler(call);
+  command.entry.handler != nullptr ? command.entry.handler(call) : AddCommand(call);
   *silent = call.silent;
   if (call.deferred) return std::nullopt;
   return reply;

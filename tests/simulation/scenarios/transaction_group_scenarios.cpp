@@ -269,5 +269,70 @@ TEST_F(GroupScenario, ScriptsDoNotWaitForTheProofOfAnotherOnesGuess) {
   EXPECT_FALSE(calls[2]->reply);
 }
 
+// Transactions and commands of one client, which must keep their order.
+class ConvoyScenario : public GroupScenario {
+ protected:
+  std::string Own(size_t slot) { return KeyOf('r', slot) + ":own"; }
+  Command SetTwo(size_t slot, size_t other, int value) {
+    return {"MSET", Own(slot), std::to_string(value), Own(other), std::to_string(value)};
+  }
+};
+
+TEST_F(ConvoyScenario, KeepsTheOrderInAFewRoundTrips) {
+  const Call* alone = Send(entry_, SetTwo(0, 1, 0));
+  Await(alone);
+  std::vector<Command> commands;
+  for (int i = 0; i < 15; ++i) commands.insert(commands.end(), {SetTwo(i % 2, 2, i), {"INCR", Own(2)}});
+  const Call* call = Send(entry_, Pipeline(commands));
+  const auto replies = ElementsOfReply(Await(call));
+  for (int i = 0; i < 15; ++i) EXPECT_EQ(NumberInReply(replies.at(2 * i + 1)), i + 1);
+  EXPECT_LT(Duration(call), 8 * Duration(alone));
+  Settle();
+}
+
+TEST_F(ConvoyScenario, GivesWayToAnOlderTransaction) {
+  OccupyLastSlot();
+  Send(home(2), Multi({{"LLEN", KeyOf('s', 2)}, {"LLEN", KeyOf('s', 3)}}));  // holds the third slot
+  RunFor(20'000);
+  const uint64_t before = Times("convoy gives way");
+  const Call* call = Send(entry_, Pipeline({SetTwo(0, 1, 1), SetTwo(0, 1, 2), SetTwo(1, 2, 3)}));
+  RunFor(150'000);
+  EXPECT_EQ(Times("convoy gives way"), before + 1);
+  EXPECT_EQ(Number({"GET", Own(0)}), 2);
+  EXPECT_FALSE(call->reply);
+}
+
+TEST_F(ConvoyScenario, FreesItsSlotsIfAMemberTakesLong) {
+  const Call* call = Send(
+      entry_,
+      Pipeline(
+          {SetTwo(0, 1, 1), SetTwo(0, 1, 2), SetTwo(1, 2, 2), {"EVAL", "while true do end", "1", Own(3)}}));
+  RunFor(100'000);
+  const Call* other = Send(home(0), {"GET", Own(0)});
+  RunFor(600'000);
+  EXPECT_TRUE(other->succeeded()) << Seen(*other);
+  EXPECT_FALSE(call->reply);
+  EXPECT_EQ(Number({"GET", Own(1)}), 2);
+}
+
+TEST_F(ConvoyScenario, RepeatsNoIncrementAfterACommitInDoubt) {
+  const Command increment = {"INCR", Own(0)}, set = SetTwo(2, 3, 2);
+  const Call* call =
+      Send(entry_, Pipeline({set, increment, set, increment, set, set, {"GET", Own(1)}, increment, set}));
+  for (const uint64_t before = Times("convoy starts"); Times("convoy starts") == before;) RunFor(100);
+  RunUntilTraced(" Commit ");
+  cluster().SetBlocked(home(0), entry_, true);
+  cluster().SetBlocked(home(2), entry_, true);
+  RunFor(1'000'000);
+  cluster().CrashNode(home(0), SIZE_MAX, 1000);
+  cluster().SetBlocked(home(2), entry_, false);
+  const auto replies = ElementsOfReply(Await(call));
+  EXPECT_EQ(replies.at(6), "$-1\r\n");
+  EXPECT_TRUE(replies.at(7).starts_with("-UNKNOWN")) << replies.at(7);
+  EXPECT_EQ(call->operations.size(), 2u) << "only the first two increments may run outside the convoy";
+  Settle();
+  EXPECT_EQ(Number({"GET", Own(0)}), 3);
+}
+
 }  // namespace
 }  // namespace orrery::simulation

@@ -25,8 +25,14 @@ Command Multi(const std::vector<Command>& statements) {
   return multi;
 }
 
+Command Pipeline(const std::vector<Command>& commands) {
+  Command pipeline = Multi(commands);
+  pipeline[0] = "PIPELINE";
+  return pipeline;
+}
+
 std::vector<Command> StatementsOf(const Command& command) {
-  if (command[0] != "MULTI") return {command};
+  if (command[0] != "MULTI" && command[0] != "PIPELINE") return {command};
   std::vector<Command> statements;
   for (const std::string& word : command) {
     if (statements.empty() || word == ";") {

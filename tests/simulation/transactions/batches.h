@@ -10,7 +10,9 @@ namespace orrery::simulation {
 
 /// A MULTI as one command of a SimClient.
 Command Multi(const std::vector<Command>& statements);
-/// The commands of a MULTI, or else the command itself.
+/// The same for a pipeline. No check knows its reply, so it is only for scenarios.
+Command Pipeline(const std::vector<Command>& commands);
+/// The commands of a MULTI or a pipeline, or else the command itself.
 std::vector<Command> StatementsOf(const Command& command);
 /// The elements of an array reply, each as a complete reply.
 std::vector<std::string> ElementsOfReply(std::string_view reply);

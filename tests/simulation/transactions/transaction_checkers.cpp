@@ -103,8 +103,9 @@ void TransactionCheckers::CheckAtomic(const Call& call) {
     // A blocked move goes on waiting if its commit is refused, and may then time out.
     const bool changed_nothing = call.refused() || call.reply == "*-1\r\n";
     // An MSET whose outcome is unknown is repeated, so it may commit twice.
+    const bool has_several = call.args[0] == "MSET" || call.args[0] == "PIPELINE";
     const bool may_commit =
-        (is_last || call.args[0] == "MSET") && !attempt->slots_to_commit().empty() && !changed_nothing;
+        (is_last || has_several) && !attempt->slots_to_commit().empty() && !changed_nothing;
     if (is_visible && !may_commit) FailIf("atomic", "a failed attempt of " + Describe(call) + " was applied");
     const bool ran_slot_by_slot = call.args[0] == "MSET" && !call.operations.empty();
     const bool is_acknowledged = is_last && may_commit && call.succeeded() && !ran_slot_by_slot;
