@@ -58,10 +58,8 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   void Abandon() { is_abandoned_ = !empty(); }
 
  private:
-  /// A longer batch would keep other clients from its slots for too long.
-  static constexpr size_t kGroupMax = 32;
-
   using Member = PipelineMember;
+  static constexpr size_t kGroupMax = Member::kSharedMembersMax;
 
   /// Members that run as one batch, and then get their parts of its reply.
   struct Group {

@@ -25,9 +25,9 @@ bool FitsConvoy(const commands::CommandSpec& spec, commands::Args args) {
 }
 
 size_t ConvoyPolicy::LengthFor(const std::deque<PipelineMember>& queue, size_t scripts_of_loop) const {
-  constexpr size_t kMembersMax = 32, kSlotsMax = 256;
+  constexpr size_t kSlotsMax = 256;
   constexpr size_t kStepsMin = 4;  // a convoy takes two or three
-  // A script costs thrice the work in a convoy. That is no gain if the loop has others to run meanwhile.
+  // A script takes three times the work in a convoy. That is no gain if the loop has others to run meanwhile.
   constexpr size_t kScriptsOfLoopMax = 3;
   if (rest_ > 0 || ORRERY_MUTATION("no-convoys")) return 0;
   size_t length = 0, steps = 0, slots = 0, bytes = 0;
@@ -35,7 +35,9 @@ size_t ConvoyPolicy::LengthFor(const std::deque<PipelineMember>& queue, size_t s
   for (const PipelineMember& member : queue) {
     slots += member.slots.size();
     bytes += member.bytes;
-    if (length == kMembersMax || slots > kSlotsMax || bytes > PipelineMember::kSharedBytesMax) break;
+    if (length == PipelineMember::kSharedMembersMax || slots > kSlotsMax ||
+        bytes > PipelineMember::kSharedBytesMax)
+      break;
     if (!member.may_join_convoy || !member.may_share || !member.answer.empty()) break;
     if (member.kind == PipelineMember::Kind::kScript && scripts_of_loop > kScriptsOfLoopMax) break;
     // A batch with scripts may end after any statement, which would split an EXEC.

@@ -25,7 +25,8 @@ struct PipelineMember {
   /// When it can touch only the slots that it declares, and need not keep its order with other slots.
   enum class Confined : uint8_t { kNever, kIfOneSlot, kIfFewSlots };
 
-  /// For one batch.
+  /// For one batch. A longer one would keep other clients from its slots for too long.
+  static constexpr size_t kSharedMembersMax = 32;
   static constexpr size_t kSharedBytesMax = size_t{256} << 10;
 
   /// convoys: whether it may be part of one, unless it is large.

@@ -49,6 +49,14 @@ class GroupScenario : public testing::Test, protected Scenario {
     Send(home(2), {"EVAL", script, "1", KeyOf('s', 3)});
     RunFor(20'000);
   }
+  void LeaveNextCommitInDoubt() {
+    RunUntilTraced(" Commit ");
+    cluster().SetBlocked(home(0), entry_, true);
+    cluster().SetBlocked(home(2), entry_, true);
+    RunFor(1'000'000);
+    cluster().CrashNode(home(0), SIZE_MAX, 1000);
+    cluster().SetBlocked(home(2), entry_, false);
+  }
   void Push(int count) {
     for (int i = 1; i <= count; ++i) Await(Send(entry_, {"RPUSH", KeyOf('s', 0), std::to_string(i)}));
   }
@@ -196,12 +204,7 @@ TEST_F(GroupScenario, MembersAreNotRepeatedAfterACommitInDoubt) {
   const Call* first = Transfer();
   const Calls calls = {Transfer(), Transfer()};
   EXPECT_EQ(Await(first)[0], '*');
-  RunUntilTraced(" Commit ");
-  cluster().SetBlocked(home(0), entry_, true);
-  cluster().SetBlocked(home(2), entry_, true);
-  RunFor(1'000'000);
-  cluster().CrashNode(home(0), SIZE_MAX, 1000);
-  cluster().SetBlocked(home(2), entry_, false);
+  LeaveNextCommitInDoubt();
   for (const Call* call : calls) ASSERT_TRUE(Await(call).starts_with("-UNKNOWN")) << Seen(*call);
   for (const Call* call : calls) EXPECT_EQ(call->attempts.size(), 1u);
   Settle();
@@ -320,12 +323,7 @@ TEST_F(ConvoyScenario, RepeatsNoIncrementAfterACommitInDoubt) {
   const Call* call =
       Send(entry_, Pipeline({set, increment, set, increment, set, set, {"GET", Own(1)}, increment, set}));
   for (const uint64_t before = Times("convoy starts"); Times("convoy starts") == before;) RunFor(100);
-  RunUntilTraced(" Commit ");
-  cluster().SetBlocked(home(0), entry_, true);
-  cluster().SetBlocked(home(2), entry_, true);
-  RunFor(1'000'000);
-  cluster().CrashNode(home(0), SIZE_MAX, 1000);
-  cluster().SetBlocked(home(2), entry_, false);
+  LeaveNextCommitInDoubt();
   const auto replies = ElementsOfReply(Await(call));
   EXPECT_EQ(replies.at(6), "$-1\r\n");
   EXPECT_TRUE(replies.at(7).starts_with("-UNKNOWN")) << replies.at(7);
