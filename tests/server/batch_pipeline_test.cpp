@@ -332,6 +332,8 @@ TEST_F(BatchPipelineTest, ScriptsOfAClosedClientDoNotStart) {
   EXPECT_TRUE(started_.empty());
 }
 
+constexpr const char* kUnknown = "-UNKNOWN x\r\n";
+
 class ConvoyTest : public BatchPipelineTest {
  protected:
   /// A first transaction runs, so that the next members wait.
@@ -342,6 +344,15 @@ class ConvoyTest : public BatchPipelineTest {
   void EndFirst() {
     Answer("*1\r\n:0\r\n");
     replies_.clear();
+  }
+  size_t FailInDoubt(const std::string& reply_if_applied) {
+    *started_.at(0).batch.failure = {
+        .may_be_applied = true, .reply_if_applied = reply_if_applied, .killed = {}};
+    return Answer(kUnknown);
+  }
+  size_t LeaveInDoubt(const std::string& reply_if_applied) {
+    EndFirst();
+    return FailInDoubt(reply_if_applied);
   }
   void AddTransactions(int count) {
     for (int i = 0; i < count; ++i) AddTransaction({std::to_string(i)});
@@ -402,22 +413,17 @@ TEST_F(ConvoyTest, InDoubtOnlyAHarmlessTailRunsAgain) {
   AddCommand({"GET", "c"});
   AddCommand({"MSET", "d", "1", "e", "1"}, Kind::kTransaction);
   AddCommand({"MSET", "e", "2", "f", "2"}, Kind::kTransaction);
-  EndFirst();
-  started_.at(0).batch.failure->may_be_applied = true;
-  const std::string unknown = "-UNKNOWN x\r\n";
-  EXPECT_EQ(Answer(unknown), 5u);
+  EXPECT_EQ(LeaveInDoubt("*5\r\n+OK\r\n:1\r\n:0\r\n+OK\r\n+OK\r\n"), 5u);
   for (const char* reply : {"$-1\r\n", "+OK\r\n", "-NOREPLICAS x\r\n"}) EXPECT_EQ(Answer(reply), 1u);
-  EXPECT_THAT(replies_, ElementsAre(unknown, unknown, "$-1\r\n", "+OK\r\n", unknown));
+  EXPECT_THAT(replies_, ElementsAre(kUnknown, kUnknown, "$-1\r\n", "+OK\r\n", kUnknown));
 }
 
 TEST_F(ConvoyTest, InDoubtNoReadRunsAgainThatCouldSeeALaterWrite) {
   AddTransaction({"a", "b"}, "GET");
   AddCommand({"MSET", "b", "1", "c", "1"}, Kind::kTransaction);
-  EndFirst();
-  started_.at(0).batch.failure->may_be_applied = true;
-  EXPECT_EQ(Answer("-UNKNOWN x\r\n"), 3u);
+  EXPECT_EQ(LeaveInDoubt("*3\r\n:1\r\n:2\r\n+OK\r\n"), 3u);
   Answer("+OK\r\n");
-  EXPECT_THAT(replies_, ElementsAre("-UNKNOWN x\r\n", "+OK\r\n"));
+  EXPECT_THAT(replies_, ElementsAre("*2\r\n:1\r\n:2\r\n", "+OK\r\n"));
 }
 
 TEST_F(ConvoyTest, InDoubtAReadKeepsWhatItHasSeenUnlessItsConvoyWroteThat) {
@@ -426,12 +432,37 @@ TEST_F(ConvoyTest, InDoubtAReadKeepsWhatItHasSeenUnlessItsConvoyWroteThat) {
   AddCommand({"GET", "b"});
   AddCommand({"GET", "c"});
   AddTransaction({"d"});
+  LeaveInDoubt("*6\r\n:1\r\n:2\r\n:3\r\n:3\r\n:4\r\n:5\r\n");
+  EXPECT_THAT(replies_, ElementsAre(":1\r\n", kUnknown, kUnknown, ":4\r\n", kUnknown));
+}
+
+TEST_F(ConvoyTest, InDoubtWithoutHoldsNoWriteRunsAgain) {
+  for (int i = 0; i < 2; ++i) {
+    AddTransaction({"{a}n"});
+    AddCommand({"SET", "{a}k", "1"});
+  }
+  EXPECT_EQ(LeaveInDoubt(""), 4u);
+  EXPECT_THAT(replies_, ElementsAre(kUnknown, kUnknown, kUnknown, kUnknown));
+}
+
+TEST_F(ConvoyTest, InDoubtWhatItHasLeftOutRunsAfterAll) {
+  for (const char* key : {"a", "b"}) {
+    Add({key}, kIfOneSlot);
+    AddCommand({"INCR", key});
+  }
+  EXPECT_EQ(LeaveInDoubt("*1\r\n:1\r\n"), 4u);
+  for (int i = 0; i < 3; ++i) Answer(":2\r\n");
+  EXPECT_THAT(replies_, ElementsAre(kUnknown, ":2\r\n", ":2\r\n", ":2\r\n"));
+}
+
+TEST_F(ConvoyTest, ARefusalAfterAPauseDoesNotHideTheDoubt) {
+  AddTransaction({"a", "b"});
+  AddCommand({"MSET", "c", "1", "d", "refused"}, Kind::kTransaction);
   EndFirst();
-  *started_.at(0).batch.failure = {
-      .may_be_applied = true, .reply_if_applied = "*6\r\n:1\r\n:2\r\n:3\r\n:3\r\n:4\r\n:5\r\n", .killed = {}};
-  const std::string unknown = "-UNKNOWN x\r\n";
-  Answer(unknown);
-  EXPECT_THAT(replies_, ElementsAre(":1\r\n", unknown, unknown, ":4\r\n", unknown));
+  writes_are_paused_ = true;
+  FailInDoubt("*3\r\n:1\r\n:1\r\n+OK\r\n");
+  std::exchange(after_pause_, nullptr)();
+  EXPECT_THAT(replies_, ElementsAre(kUnknown, kUnknown));
 }
 
 TEST(ConvoyPolicyTest, TakesCommandsOnlyWhileShortRunsAlternateWithTransactions) {

@@ -64,6 +64,7 @@ class BatchRunner {
   void RunWithHolds(const SessionOptions& session, Batch batch, Away away, Dispatcher::Done done,
                     std::optional<SlotId> sole_slot = {});
   void RunJob(const std::shared_ptr<HeldJob>& job, Away away, Dispatcher::Done done);
+  void GiveWay(Away away, Dispatcher::Done done);
   void RunJobUnlessChanged(const std::shared_ptr<HeldJob>& job, Away away, Dispatcher::Done done);
 
   DispatchEnvironment& environment_;

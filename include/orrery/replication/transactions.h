@@ -84,7 +84,8 @@ struct Grouping {
   /// Whether it may end with the reply kLostConflict, instead of waiting for the slot and starting again.
   /// It does so only if it runs outside a line.
   bool ends_at_conflict = false;
-  /// Whether it ends in the same way if an attempt takes so long that it probably waits for something.
+  /// Whether it ends in the same way if an attempt takes so long that it probably waits for something, or if
+  /// many already wait for a turn.
   bool ends_if_stuck = false;
 };
 

@@ -178,11 +178,8 @@ void BatchRunner::RunJob(const std::shared_ptr<HeldJob>& job, Away away, Dispatc
         return std::make_shared<HeldBatch>(&environment_, attempt, job);
       },
       [this, job, away, done = std::move(done)](replication::Response response) {
-        if (response.reply == replication::kLostConflict) {
-          if (!job->batch.gives_way) return RunJobUnlessChanged(job, away, done);
-          ORRERY_MARK("convoy gives way");
-          response.reply = "-TRYAGAIN the batch has given way\r\n";
-        }
+        if (response.reply == replication::kLostConflict)
+          return job->batch.gives_way ? GiveWay(away, done) : RunJobUnlessChanged(job, away, done);
         if (job->sole_slot && MayWorkWithoutAHold(response)) {
           // `away` points into the job.
           return RunInSlot(job->session, *job->sole_slot, SIZE_MAX, job->batch, away,
@@ -194,6 +191,13 @@ void BatchRunner::RunJob(const std::shared_ptr<HeldJob>& job, Away away, Dispatc
         job->PublishIfCommitted(reply);
         done(std::move(reply));
       });
+}
+
+// The transaction may have ended before Run has returned.
+void BatchRunner::GiveWay(Away away, Dispatcher::Done done) {
+  ORRERY_MARK("convoy gives way");
+  ForgetAway(away);
+  environment_.cluster.Post([done = std::move(done)] { done("-TRYAGAIN the batch has given way\r\n"); });
 }
 
 // The winner has probably changed a watched key. Checks without a hold wait for it, and then run all at once.

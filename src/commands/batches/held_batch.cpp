@@ -94,6 +94,7 @@ void HeldJob::AddWatches(replication::Grouping* grouping) const {
 }
 
 void HeldBatch::Start() {
+  if (job_->batch.failure != nullptr) job_->batch.failure->reply_if_applied.clear();
   job_->messages.clear();
   job_->unshown_calls.clear();
   job_->unshown_bytes = 0;

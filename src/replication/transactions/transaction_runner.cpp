@@ -21,6 +21,8 @@ constexpr int kLateAttemptsMax = 4;
 constexpr int kWrongGuessesMax = 2;
 // With more transactions, the loops have other work while one waits.
 constexpr size_t kUrgentTransactionsMax = 4;
+// With so many that wait for a turn, the members of a convoy are faster one by one.
+constexpr size_t kCrowd = 4;
 // A script may never end, and never count as busy.
 constexpr uint64_t kWorkTicksMax = 60'000 / kTickMs;
 
@@ -94,7 +96,11 @@ void TransactionRunner::RunWithHolds(WaitingTransaction transaction) {
   running.ends_at_conflict = transaction.grouping.ends_at_conflict;
   if (transaction.grouping.ends_if_stuck) running.on_stuck = [this, id] { GiveWay(id); };
   running.footprint = Footprint::Of(slots, context_.options.wide_slots_min);
-  running.footprint.is_wide() ? AwaitTurn(&running) : StartAttempt(&running);
+  if (!running.footprint.is_wide()) return StartAttempt(&running);
+  if (transaction.grouping.ends_if_stuck && load_.waiting() >= kCrowd &&
+      !ORRERY_MUTATION("convoys-wait-in-crowds"))
+    return Finish(&running, {Outcome::kReply, std::string(kLostConflict)});
+  AwaitTurn(&running);
 }
 
 // Does nothing to a transaction that is committing.

@@ -30,7 +30,7 @@ bool BatchPipeline::AnswerFirstUnstarted() {
     return false;
   Member first = std::move(queue_.front());
   queue_.pop_front();
-  Answer(std::move(first.done), std::move(first.answer));
+  Answer(&first, std::move(first.answer));
   return true;
 }
 
@@ -202,15 +202,14 @@ bool BatchPipeline::AnswerNext() {
   const GroupPtr group = ended_.front();
   Member& member = group->members[group->answered++];
   if (group->answered == group->members.size()) ended_.erase(ended_.begin());
-  std::string reply = group->elements ? member.TakeReply(&*group->elements) : std::move(group->reply);
-  if (!member.doubt.empty() && reply.starts_with('-')) reply = std::move(member.doubt);
-  Answer(std::move(member.done), std::move(reply));
+  Answer(&member, group->elements ? member.TakeReply(&*group->elements) : std::move(group->reply));
   return true;
 }
 
-void BatchPipeline::Answer(CommandRunner::Done done, std::string reply) {
+void BatchPipeline::Answer(Member* member, std::string reply) {
+  if (!member->doubt.empty() && reply.starts_with('-')) reply = std::move(member->doubt);
   --unanswered_;
-  done(std::move(reply));
+  std::exchange(member->done, nullptr)(std::move(reply));
 }
 
 void BatchPipeline::EndDelay(const std::function<void()>& answer) {

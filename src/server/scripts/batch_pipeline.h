@@ -88,7 +88,7 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   size_t CountEnded(Group* group);
   void OnFailed(Group* group);
   bool AnswerNext();
-  void Answer(CommandRunner::Done done, std::string reply);
+  void Answer(Member* member, std::string reply);
 
   CommandRunner& runner_;
   std::bitset<kSlotCount>* const written_;

@@ -70,22 +70,23 @@ std::string PipelineMember::TakeReply(resp::ElementWalker* elements) const {
 
 void DecideInDoubt(std::span<PipelineMember> members, const std::string& error,
                    std::string_view reply_if_applied) {
-  // What a reader has seen is true either way, unless an earlier member has written it.
   resp::ElementWalker elements(reply_if_applied, resp::kNoReplyLimits);
-  const size_t replies = elements.is_aggregate() ? std::min<uint64_t>(members.size(), elements.count()) : 0;
-  for (size_t i = 0; i < replies; ++i) {
-    std::string reply = members[i].TakeReply(&elements);
-    if (!members[i].MayWrite() && !members[i].IsWrittenBy(members.first(i)))
-      members[i].answer = std::move(reply);
-  }
-  // One that ran again would come after the later ones, so they must all run again, too.
-  bool may_repeat = true;
-  for (size_t i = members.size(); i-- > 0;) {
-    PipelineMember& member = members[i];
-    if (!member.answer.empty()) continue;
-    may_repeat = may_repeat && member.MayRepeatBefore(members.subspan(i + 1));
-    if (!may_repeat) member.answer = error;
+  const bool had_holds = elements.is_aggregate();
+  if (had_holds)
+    members = members.first(std::min<uint64_t>(members.size(), elements.count()));  // that have run
+  // One that runs again comes after the later ones, so they must all run again, too. Without holds, the first
+  // run may still be on its way, and undo the client's next write.
+  size_t ended = members.size();
+  for (; ended > 0; --ended) {
+    PipelineMember& member = members[ended - 1];
+    if ((member.MayWrite() && !had_holds) || !member.MayRepeatBefore(members.subspan(ended))) break;
     if (member.MayWrite()) member.doubt = error;
+  }
+  // What a reader has seen is true either way, unless an earlier member has written it.
+  for (size_t i = 0; i < ended; ++i) {
+    PipelineMember& member = members[i];
+    if (had_holds) member.answer = member.TakeReply(&elements);
+    if (!had_holds || member.MayWrite() || member.IsWrittenBy(members.first(i))) member.answer = error;
   }
 }
 

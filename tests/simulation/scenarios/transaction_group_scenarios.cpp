@@ -332,5 +332,30 @@ TEST_F(ConvoyScenario, RepeatsNoIncrementAfterACommitInDoubt) {
   EXPECT_EQ(Number({"GET", Own(0)}), 3);
 }
 
+// Three slots count as wide here, and the turns of wide transactions are taken.
+TEST(ConvoyCrowdScenario, DoesNotWaitForATurnBehindMany) {
+  Options options = Scenario::Sizes();
+  options.nodes = 3;
+  options.loops = 1;
+  options.slots = 6;
+  options.kinds = "rs";
+  options.shard.wide_slots_min = 3;
+  options.shard.contenders_at_once = 1;
+  options.shard.rest_us_min = 5000;
+  Scenario s(options);
+  s.RunFor(kNoticedUs);
+  const auto key = [&](size_t slot) {
+    return s.cluster().KeysOf(s.cluster().slots()[slot]).front() + ":own";
+  };
+  s.Send(s.home(2), {"EVAL", "while true do end", "1", key(5)});
+  s.RunFor(20'000);
+  for (int i = 0; i < 6; ++i)
+    s.Send(s.home(1), Multi({{"GETDEL", key(3)}, {"GETDEL", key(4)}, {"RENAME", key(5), key(4)}}));
+  const Command first = {"MSET", key(0), "1", key(1), "1"}, second = {"MSET", key(1), "2", key(2), "2"};
+  const Call* call = s.Send(s.home(1), Pipeline({first, first, second}));
+  s.RunFor(50'000);
+  EXPECT_EQ(call->reply, "*3\r\n+OK\r\n+OK\r\n+OK\r\n");
+}
+
 }  // namespace
 }  // namespace orrery::simulation
