@@ -21,7 +21,7 @@ constexpr int kLateAttemptsMax = 4;
 constexpr int kWrongGuessesMax = 2;
 // With more transactions, the loops have other work while one waits.
 constexpr size_t kUrgentTransactionsMax = 4;
-// With so many that wait for a turn, the members of a convoy are faster one by one.
+// If four wait for a turn, the members of a convoy are faster one by one.
 constexpr size_t kCrowd = 4;
 // A script may never end, and never count as busy.
 constexpr uint64_t kWorkTicksMax = 60'000 / kTickMs;
