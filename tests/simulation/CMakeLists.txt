@@ -10,8 +10,8 @@ set(simulation_sources
   checkers.cpp checkers_at_rest.cpp checkers_incarnations.cpp checkers_damage.cpp client_gate.cpp cluster.cpp cluster_operations.cpp copies.cpp derived.cpp describe.cpp element_check.cpp history.cpp key_kinds.cpp linearizability.cpp nemesis.cpp network.cpp
   options.cpp queue_check.cpp replay.cpp run.cpp scale/detector_scale.cpp scale/gossip_scale.cpp
   scale/ring_scale.cpp scale/scale.cpp scheduler.cpp shared_rings.cpp node_probes.cpp sim_client.cpp sim_executor.cpp sim_loop.cpp sim_machine.cpp sim_node.cpp chunk_check.cpp sketch_check.cpp stream_check.cpp survey_check.cpp
-  transactions/batches.cpp transactions/isolation_check.cpp transactions/transaction_checkers.cpp
-  transactions/transaction_kinds.cpp workload.cpp)
+  transactions/batches.cpp transactions/isolation_check.cpp transactions/pipeline_check.cpp
+  transactions/transaction_checkers.cpp transactions/transaction_kinds.cpp workload.cpp)
 add_library(orrery_simulation STATIC ${simulation_sources})
 target_include_directories(orrery_simulation PUBLIC ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(orrery_simulation PUBLIC orrery_server orrery_memory_store orrery_ring_diff)

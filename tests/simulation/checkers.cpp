@@ -430,6 +430,7 @@ void Checkers::CheckReply(Operation* operation) {
 
 // After these errors clients send the command again, so no part of it may have been applied.
 void Checkers::OnCallReply(const Call& call) {
+  if (call.args[0] == "PIPELINE" && call.reply->contains("\n-")) OnUnserved(call);
   const bool has_no_operation_to_blame = call.operations.empty() || !call.attempts.empty();
   if (has_no_operation_to_blame && (call.refused() || call.reply->starts_with("-UNKNOWN"))) OnUnserved(call);
   if (!call.refused()) return;

@@ -323,6 +323,7 @@ constexpr KeyKind kKinds[] = {
     {'w', "watched counters", ChooseForWatched},
     {'x', "mixed batches", ChooseForMixedBatches},
     {'y', "streams that are trimmed", ChooseForTrimmedStreams},
+    {'z', "pipelines", ChooseForPipelines},
 };
 
 }  // namespace

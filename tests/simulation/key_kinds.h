@@ -53,7 +53,7 @@ struct KeyKind {
 /// u: streams with one consumer group; see stream_check.h
 /// v: streams that are also deleted, moved and rewound, and get explicit IDs
 /// y: like u, but mostly written, and trimmed by many entries at once
-/// r, s, t, w, x: see transactions/transaction_kinds.h
+/// r, s, t, w, x, z: see transactions/transaction_kinds.h
 Command ChooseCommand(const Draw& draw, const std::string& key);
 
 }  // namespace orrery::simulation

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "orrery/replication/request.h"
@@ -41,6 +42,12 @@ struct Operation {
   }
 };
 
+/// Whether the reply says that the cluster could not run the command, and that nothing has changed.
+inline bool IsRefusal(std::string_view reply) {
+  return reply.starts_with("-NOREPLICAS") || reply.starts_with("-CLUSTERDOWN") ||
+         reply.starts_with("-MISCONF") || reply.starts_with("-BUSY ");
+}
+
 /// One command of one client.
 struct Call {
   uint64_t id = 0;
@@ -56,11 +63,7 @@ struct Call {
   bool given_up = false;   ///< the client has stopped waiting
 
   bool succeeded() const { return reply && !reply->starts_with('-'); }
-  /// Whether the cluster has replied that it could not run the command, and that nothing has changed.
-  bool refused() const {
-    return reply && (reply->starts_with("-NOREPLICAS") || reply->starts_with("-CLUSTERDOWN") ||
-                     reply->starts_with("-MISCONF") || reply->starts_with("-BUSY "));
-  }
+  bool refused() const { return reply && IsRefusal(*reply); }
 };
 
 std::string Describe(const Operation& operation);

@@ -143,6 +143,21 @@ void DrawTransactions(Options* options) {
   if (random.Below(2) == 0) options->crowd = 4 + random.Below(12);
 }
 
+void DrawPipelines(Options* options) {
+  using enum server::OrderedPipelines;
+  DrawTransactions(options);
+  runtime::SeededRandom random(options->seed ^ 0x7069706573);
+  static constexpr server::OrderedPipelines kSettings[] = {kAdditions, kAdditions, kAdditions, kAdditions,
+                                                           kNone,      kNone,      kWrites,    kAll};
+  options->ordered_pipelines = kSettings[random.Below(std::size(kSettings))];
+  options->kinds = random.Below(4) == 0 ? "zrs" : "z";
+  options->keys_per_slot = options->kinds.size();
+  options->crowd /= 4;
+  options->steps = 3000;  // the lists grow fast, and the checkers compare all rows after each event
+  // Only then do scripts form convoys.
+  if (!options->transfer && random.Below(2) == 0) options->nodes = options->n;
+}
+
 Options DrawOptions(uint64_t seed) {
   runtime::SeededRandom random(seed ^ 0x6f7272657279);
   Options options;

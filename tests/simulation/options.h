@@ -8,6 +8,7 @@
 #include "orrery/commands/atomic_commands.h"
 #include "orrery/storage/resident_store.h"
 #include "replication/context/shard_context.h"
+#include "server/config/ordered_pipelines.h"
 
 namespace orrery::simulation {
 
@@ -41,6 +42,7 @@ struct Options {
   double visits = 0.75;            ///< chance that a loop between two turns lets a visitor in
   double batching = 0.3;           ///< chance that a turn waits for more input
   commands::AtomicCommands atomic_commands = commands::AtomicCommands::kWrites;
+  server::OrderedPipelines ordered_pipelines = server::OrderedPipelines::kAdditions;
   size_t long_step_bytes = replication::WorkMeter::kLongStepBytes;
   storage::ResidentLimits store;
   /// The nodes get those options that are settings through their settings.
@@ -73,6 +75,8 @@ Options DrawOptions(uint64_t seed);
 
 /// Draws slots and keys for MULTI, WATCH and scripts. DrawOptions() does that for some seeds.
 void DrawTransactions(Options* options);
+/// Draws slots, keys and settings for pipelines of transactions.
+void DrawPipelines(Options* options);
 /// Adds reads, and sets what lets them run at their entry nodes. DrawOptions() does that for some seeds.
 void FavourHomeReads(Options* options);
 

@@ -9,10 +9,10 @@ namespace orrery::simulation {
 namespace {
 
 void RunSeeds(uint64_t first, uint64_t last, const std::set<std::string>* faults = nullptr,
-              bool transactions = false) {
+              void (*draw_more)(Options*) = nullptr) {
   for (uint64_t seed = first; seed <= last; ++seed) {
     Options options = DrawOptions(seed);
-    if (transactions) DrawTransactions(&options);
+    if (draw_more != nullptr) draw_more(&options);
     if (faults != nullptr) {
       options.faults = *faults;
       FitToFaults(&options);
@@ -52,13 +52,20 @@ TEST(SeedsTest, WithoutFaultsReadsAreFresh) {
 }
 
 TEST(SeedsTest, TransactionsAreAllOrNothingUnderDrawnFaults) {
-  RunSeeds(1, 25, nullptr, true);
+  RunSeeds(1, 25, nullptr, DrawTransactions);
   EXPECT_GT(Mark::All().at("group of transactions committed"), 0u);
 }
 
 TEST(SeedsTest, TransactionsAreIsolatedWhileMembersComeAndGo) {
   const std::set<std::string> planned = {"join", "leave", "weight"};
-  RunSeeds(26, 35, &planned, true);
+  RunSeeds(26, 35, &planned, DrawTransactions);
+}
+
+TEST(SeedsTest, PipelinesKeepTheirOrderAndRepeatNothing) {
+  const std::set<std::string> none;
+  RunSeeds(1, 10, &none, DrawPipelines);
+  RunSeeds(11, 20, nullptr, DrawPipelines);
+  EXPECT_GT(Mark::All().at("convoy starts"), Mark::All().at("convoy gives way"));
 }
 
 // The checkers of other kinds of keys would miss what is evicted.
@@ -82,7 +89,7 @@ TEST(SeedsTest, ReplicasAgreeWhileKeysAreEvicted) {
 TEST(SeedsTest, PlannedRestartsAndChangesOfRankRefuseNothing) {
   const std::set<std::string> planned = {"rolling", "standby"};
   RunSeeds(701, 720, &planned);
-  RunSeeds(721, 726, &planned, true);
+  RunSeeds(721, 726, &planned, DrawTransactions);
 }
 
 TEST(SeedsTest, EveryPromiseIsKeptWhenZonesAreLostWhileRanksChange) {

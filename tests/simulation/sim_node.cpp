@@ -43,6 +43,7 @@ server::Config SimNode::Settings(size_t loop_count) const {
   config.write_zones = options_.WriteZones();
   config.slot_transfer = options_.transfer;
   config.atomic_commands = options_.atomic_commands;
+  config.ordered_pipelines = options_.ordered_pipelines;
   const replication::ShardOptions& shard = options_.shard;
   if (shard.sync == replication::SyncPolicy::kAlways) config.appendfsync = server::AppendFsync::kAlways;
   if (shard.sync == replication::SyncPolicy::kNo) config.appendfsync = server::AppendFsync::kNo;

@@ -19,6 +19,7 @@ struct Arguments {
   std::string faults, keys, mutation;
   bool twice = false, trace = false, marks = false, quiet = false, scale = false, keep_going = false;
   bool transactions = false;
+  bool pipelines = false;
   bool home_reads = false;
   size_t trace_lines = 120;
 };
@@ -45,6 +46,7 @@ std::set<std::string> Words(const std::string& list) {
 Options OptionsOf(const Arguments& arguments, uint64_t seed) {
   Options options = DrawOptions(seed);
   if (arguments.transactions) DrawTransactions(&options);
+  if (arguments.pipelines) DrawPipelines(&options);
   if (arguments.home_reads) FavourHomeReads(&options);
   if (arguments.steps != 0) options.steps = arguments.steps;
   if (!arguments.faults.empty()) {
@@ -61,6 +63,7 @@ Options OptionsOf(const Arguments& arguments, uint64_t seed) {
 std::string Command(const Arguments& arguments, uint64_t seed) {
   std::string command = "simulate --seed " + std::to_string(seed);
   if (arguments.transactions) command += " --transactions";
+  if (arguments.pipelines) command += " --pipelines";
   if (arguments.home_reads) command += " --home-reads";
   if (arguments.nodes != 0) command += " --nodes " + std::to_string(arguments.nodes);
   if (arguments.steps != 0) command += " --steps " + std::to_string(arguments.steps);
@@ -112,6 +115,8 @@ bool Parse(int argc, char** argv, Arguments* arguments) {
       arguments->trace = true;
     } else if (flag == "--transactions") {
       arguments->transactions = true;
+    } else if (flag == "--pipelines") {
+      arguments->pipelines = true;
     } else if (flag == "--home-reads") {
       arguments->home_reads = true;
     } else if (flag == "--twice") {
@@ -194,7 +199,7 @@ int Main(int argc, char** argv) {
                  "simulate --seed S | --seeds A..B  [--nodes N] [--steps K] [--faults all|none|a,b,...]\n"
                  "         [--keys abcdefghjklmnopq] [--mutation NAME] [--twice] [--trace] [--trace-lines L] "
                  "[--marks] "
-                 "[--quiet] [--keep-going] [--transactions] [--home-reads]\n"
+                 "[--quiet] [--keep-going] [--transactions] [--pipelines] [--home-reads]\n"
                  "simulate --nodes 1000 | --scale [--nodes N]  [--seed S]     only membership and ring\n");
     return 2;
   }

@@ -24,6 +24,9 @@ struct Restriction;
 /// Redis's error for a command that would add data when there is no room. Clients recognize its text.
 inline constexpr std::string_view kOutOfRoom = "OOM command not allowed when used memory > 'maxmemory'.";
 
+/// Stands for a statement's reply that is missing in the reply to its batch.
+inline constexpr std::string_view kMalformedStatementReply = "-ERR the command's reply is malformed\r\n";
+
 /// Redis's reply to the commands that wait behind a busy script or function.
 constexpr std::string_view BusyError(bool is_function) {
   return is_function
@@ -94,6 +97,7 @@ inline constexpr uint64_t kPipelineMsMax = 25;
 /// What a caller must know before it runs the statements of a failed batch again.
 struct BatchFailure {
   bool may_be_applied = false;
+  bool was_stuck = false;        ///< it has given way, because a statement was slow or waited for its slot
   std::string reply_if_applied;  ///< only for a batch that gives way and has held its slots
   std::optional<size_t> killed;  ///< the index of the statement that SCRIPT KILL has ended
 };

@@ -66,6 +66,9 @@ struct Grouping {
   static constexpr size_t kSlotsMax = 4096;
   using Slots = absl::InlinedVector<SlotId, kUsualSlots>;
 
+  /// Whether a transaction with so many arguments is small enough to share.
+  static bool IsSmall(size_t words, size_t bytes) { return words <= 512 && bytes <= size_t{64} << 10; }
+
   /// Only transactions of one kind share.
   enum class Kind : uint8_t {
     kAlone,     ///< never shares
@@ -84,12 +87,13 @@ struct Grouping {
   /// Whether it may end with the reply kLostConflict, instead of waiting for the slot and starting again.
   /// It does so only if it runs outside a line.
   bool ends_at_conflict = false;
-  /// Whether it ends in the same way if an attempt takes so long that it probably waits for something, or if
-  /// many already wait for a turn.
-  bool ends_if_stuck = false;
+  /// Whether it ends in the same way if many already wait for a turn, and with kOutOfPatience if an attempt
+  /// takes so long that it probably waits for something.
+  bool ends_if_delayed = false;
 };
 
 inline constexpr std::string_view kLostConflict = "conflict";
+inline constexpr std::string_view kOutOfPatience = "patience";
 
 /// Runs the transactions of one loop's clients.
 class Transactions {

@@ -18,8 +18,7 @@ bool Writes(const CommandSpec& spec, Args args) {
 
 replication::Grouping::Kind GroupingKindOf(const CommandSpec& spec, const replication::Arguments& args) {
   using enum replication::Grouping::Kind;
-  if ((spec.flags & kWrite) == 0 || args.size() > kGroupedWordsMax || args.bytes() > kGroupedBytesMax)
-    return kAlone;
+  if ((spec.flags & kWrite) == 0 || !replication::Grouping::IsSmall(args.size(), args.bytes())) return kAlone;
   if (SplitOperation::IsOneRoundInTransaction(spec, ViewsOf(args))) return kOneRound;
   return spec.moves == MoveKind::kNone ? kRounds : kMove;
 }

@@ -10,10 +10,6 @@
 
 namespace orrery::commands {
 
-/// A larger transaction joins no group.
-inline constexpr size_t kGroupedWordsMax = 512;
-inline constexpr size_t kGroupedBytesMax = size_t{64} << 10;
-
 /// Adds the slots of the command's keys.
 void DeclareSlots(const CommandSpec& spec, Args args, replication::Grouping* grouping);
 

@@ -178,7 +178,9 @@ void BatchRunner::RunJob(const std::shared_ptr<HeldJob>& job, Away away, Dispatc
         return std::make_shared<HeldBatch>(&environment_, attempt, job);
       },
       [this, job, away, done = std::move(done)](replication::Response response) {
-        if (response.reply == replication::kLostConflict)
+        const bool was_stuck = response.reply == replication::kOutOfPatience;
+        if (job->batch.failure != nullptr) job->batch.failure->was_stuck = was_stuck;
+        if (was_stuck || response.reply == replication::kLostConflict)
           return job->batch.gives_way ? GiveWay(away, done) : RunJobUnlessChanged(job, away, done);
         if (job->sole_slot && MayWorkWithoutAHold(response)) {
           // `away` points into the job.

@@ -56,7 +56,7 @@ replication::Grouping HeldJob::Grouping() const {
   for (const Statement& statement : batch.statements) {
     words += statement.args.size();
     bytes += statement.args.bytes();
-    may_share = may_share && words <= kGroupedWordsMax && bytes <= kGroupedBytesMax;
+    may_share = may_share && replication::Grouping::IsSmall(words, bytes);
     if (grouping.slots.size() >= replication::Grouping::kSlotsMax) break;
     const auto args = ViewsOf(statement.args);
     if (statement.script) {
@@ -74,7 +74,7 @@ replication::Grouping HeldJob::Grouping() const {
   }
   if (!may_share || batch.gives_way) grouping.kind = kAlone;
   grouping.ends_at_conflict = batch.gives_way && !ORRERY_MUTATION("convoys-take-turns");
-  grouping.ends_if_stuck = batch.gives_way && !ORRERY_MUTATION("stuck-convoys-keep-their-slots");
+  grouping.ends_if_delayed = batch.gives_way && !ORRERY_MUTATION("stuck-convoys-keep-their-slots");
   if (!batch.watched.empty()) AddWatches(&grouping);
   return grouping;
 }

@@ -15,19 +15,36 @@ class CommitPace {
   /// The first commit sets the pace, because a group forms right after it. A later one changes little.
   void OnCommit(uint64_t duration_us) {
     constexpr uint64_t kSmoothing = 8, kStepUs = 50'000;
+    too_short_us_ /= 2;
     if (usual_us_ == 0) usual_us_ = duration_us;
     usual_us_ = (usual_us_ * (kSmoothing - 1) + std::min(duration_us, 2 * usual_us_ + kStepUs)) / kSmoothing;
   }
 
   /// How long a transaction may take if it waits only for others like it. Less than the usual time limit.
   uint64_t turn_ticks() const {
-    constexpr uint64_t kCommitsPerTurn = 24, kTicksMax = 30;
+    constexpr uint64_t kCommitsPerTurn = 24;
     if (ORRERY_MUTATION("slow-transactions-count-as-stuck")) return 1;
     return std::clamp<uint64_t>(kCommitsPerTurn * usual_us_ / kTickUs, 1, kTicksMax);
   }
 
+  /// How long an attempt that can give way may keep its slots before it commits. On a fast network, their
+  /// other clients hardly notice that.
+  uint64_t patience_us() const {
+    constexpr uint64_t kWorkUs = 30'000, kCommits = 6;
+    if (ORRERY_MUTATION("convoys-wait-for-a-whole-turn")) return turn_ticks() * kTickUs;
+    return std::min(std::max(kWorkUs + kCommits * usual_us_, 2 * too_short_us_), kTicksMax * kTickUs);
+  }
+  /// This patience has run out. The network may have become slow, and only a commit can show that.
+  void OnTimeout(uint64_t patience_us) {
+    if (!ORRERY_MUTATION("convoys-never-learn-the-pace"))
+      too_short_us_ = std::max(too_short_us_, patience_us);
+  }
+
  private:
+  static constexpr uint64_t kTicksMax = 30;
+
   uint64_t usual_us_ = 0;
+  uint64_t too_short_us_ = 0;
 };
 
 }  // namespace orrery::replication

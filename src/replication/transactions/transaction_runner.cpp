@@ -94,21 +94,22 @@ void TransactionRunner::RunWithHolds(WaitingTransaction transaction) {
   const Grouping::Slots& slots = transaction.grouping.slots;
   if (slots.empty()) running.later_kind = transaction.grouping.kind;
   running.ends_at_conflict = transaction.grouping.ends_at_conflict;
-  if (transaction.grouping.ends_if_stuck) running.on_stuck = [this, id] { GiveWay(id); };
+  running.ends_if_delayed = transaction.grouping.ends_if_delayed;
   running.footprint = Footprint::Of(slots, context_.options.wide_slots_min);
   if (!running.footprint.is_wide()) return StartAttempt(&running);
-  if (transaction.grouping.ends_if_stuck && load_.waiting() >= kCrowd &&
-      !ORRERY_MUTATION("convoys-wait-in-crowds"))
+  if (running.ends_if_delayed && load_.waiting() >= kCrowd && !ORRERY_MUTATION("convoys-wait-in-crowds"))
     return Finish(&running, {Outcome::kReply, std::string(kLostConflict)});
   AwaitTurn(&running);
 }
 
-// Does nothing to a transaction that is committing.
-void TransactionRunner::GiveWay(const TransactionId& id) {
-  const auto it = running_.find(id);
-  if (it == running_.end() || it->second.attempt == nullptr) return;
-  it->second.ends_at_restart = true;
-  std::shared_ptr(it->second.attempt)->Restart();
+// The timer does nothing to an attempt that is committing.
+void TransactionRunner::LimitPatience(Running* running) {
+  const uint64_t patience_us = pace_.patience_us();
+  running->patience_timer = context_.timers->After(patience_us, [this, running, patience_us] {
+    pace_.OnTimeout(patience_us);
+    running->is_out_of_patience = true;
+    std::shared_ptr(running->attempt)->Restart();
+  });
 }
 
 // May end the transaction.
@@ -140,11 +141,13 @@ void TransactionRunner::StartAttempt(Running* running, std::vector<SlotId> first
       running->options, &router_, context_.pending_parts,
       [this, running](AttemptLeader::Ending ending) { OnAttemptEnded(running, std::move(ending)); });
   running->attempt = attempt;
+  if (running->ends_if_delayed) LimitPatience(running);
   AddNew(running->late_slots, &first);
   attempt->Start(running->make_body(attempt.get()), std::move(first));
 }
 
 void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending ending) {
+  if (running->ends_if_delayed) context_.timers->Cancel(running->patience_timer);
   // The body may not need the slot, or may need no read quorum there.
   if (ending.is_refused_before_body && !std::exchange(running->footprint.probes, {}).empty() &&
       !ORRERY_MUTATION("refused-probes-end-the-transaction"))
@@ -152,7 +155,8 @@ void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending e
   if (ending.commit_us) pace_.OnCommit(*ending.commit_us);
   if (ending.response) return Finish(running, std::move(*ending.response));
   ++context_.stats.transaction_restarts;
-  if (running->ends_at_restart || (ending.contended && running->ends_at_conflict))
+  if (running->is_out_of_patience) return Finish(running, {Outcome::kReply, std::string(kOutOfPatience)});
+  if (ending.contended && running->ends_at_conflict)
     return Finish(running, {Outcome::kReply, std::string(kLostConflict)});
   if (ending.contended) return OnYield(running, *ending.contended, ending.slots);
   if (ending.is_restart) return StartAttempt(running);
@@ -244,6 +248,7 @@ void TransactionRunner::Stop() {
   lines_.Clear();
   load_.Clear();
   for (auto& [id, running] : std::exchange(running_, {})) {
+    context_.timers->Cancel(running.patience_timer);
     if (running.attempt != nullptr) running.attempt->Drop();
   }
 }

@@ -51,7 +51,9 @@ class TransactionRunner final : public Transactions {
     /// If it has declared no slot: what it may share once it has found a contended one.
     Grouping::Kind later_kind = Grouping::Kind::kAlone;
     bool ends_at_conflict = false;
-    bool ends_at_restart = false;
+    bool ends_if_delayed = false;
+    bool is_out_of_patience = false;
+    runtime::TimerId patience_timer = runtime::kNoTimer;
     Footprint footprint;
     std::optional<size_t> member_width;
     /// nullptr: it waits for its turn, or else the next tick starts one.
@@ -75,7 +77,7 @@ class TransactionRunner final : public Transactions {
   bool MayRunInPlace() const;
   bool is_paused() const { return context_.view->roles.pause != Pause::kNone; }
   void RunWithHolds(WaitingTransaction transaction);
-  void GiveWay(const TransactionId& id);
+  void LimitPatience(Running* running);
   void AwaitTurn(Running* running);
   void StartAdmitted();
   void StartAttempt(Running* running, std::vector<SlotId> first = {});

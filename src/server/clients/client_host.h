@@ -27,11 +27,16 @@ struct ClientCommand {
 /// What becomes of a command.
 enum class CheckResult : uint8_t {
   kRun,
-  kWait,    ///< until its earlier replies are done, its turn has come, or ClientList::ResumePostponed
-  kPaused,  ///< waits for the end of CLIENT PAUSE
-  kQueued,  ///< for EXEC
+  kJoinBatches,  ///< a command on keys runs in the client's BatchPipeline
+  kWait,         ///< until its earlier replies are done, its turn has come, or ClientList::ResumePostponed
+  kPaused,       ///< waits for the end of CLIENT PAUSE
+  kQueued,       ///< for EXEC
   kRefused,
 };
+
+inline CheckResult WaitIf(bool must_wait) {
+  return must_wait ? CheckResult::kWait : CheckResult::kRun;
+}
 
 /// All that connections need from the features above them. One per loop; outlives its connections.
 class ClientHost {

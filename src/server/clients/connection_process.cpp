@@ -167,7 +167,8 @@ bool ClientConnection::Offer(const ClientCommand& command) {
     ReplyNow("+QUEUED\r\n", TakeSilence());
   } else {
     ++context_.metrics().commands;
-    command.entry.handler != nullptr || session_.joins_batches ? RunHere(command) : Hand(command);
+    command.entry.handler != nullptr || result == CheckResult::kJoinBatches ? RunHere(command)
+                                                                            : Hand(command);
   }
   return true;
 }

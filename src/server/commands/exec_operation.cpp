@@ -152,7 +152,7 @@ void ExecOperation::Continue() {
       bytes += commands::kReplyBytesPerTurn;
     } else {
       PublishMessagesOf(next_statement_++);
-      const auto reply = statement_replies_->Next().value_or("-ERR the command's reply is malformed\r\n");
+      const auto reply = statement_replies_->Next().value_or(commands::kMalformedStatementReply);
       AddReply(reply, statement_us_);
       bytes += reply.size();
     }

@@ -191,7 +191,11 @@ void BatchPipeline::OnFailed(Group* group) {
   const bool may_be_applied = group->failure.may_be_applied;
   if (group->is_convoy) convoys_.OnFailure();
   if (group->failure.killed) members[*group->failure.killed].answer = group->reply;
-  for (Member& member : members) member.may_share = group->is_convoy && !may_be_applied;
+  for (Member& member : members) {
+    member.must_run_alone = !group->is_convoy || may_be_applied;
+    if (group->failure.was_stuck && !ORRERY_MUTATION("stuck-convoys-form-again"))
+      member.may_join_convoy = false;
+  }
   if (!may_be_applied) return;
   last_effective_ = std::max(last_effective_, members.back().number);
   DecideInDoubt(members, group->reply, group->failure.reply_if_applied);

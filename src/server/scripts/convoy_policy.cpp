@@ -18,8 +18,7 @@ size_t StepsOf(const PipelineMember& member, const PipelineMember* previous) {
 
 // Two DPUTs in one transaction would not become siblings.
 bool FitsConvoy(const commands::CommandSpec& spec, commands::Args args) {
-  constexpr size_t kWordsMax = 256, kBytesMax = size_t{64} << 10;
-  return args.size() <= kWordsMax && TotalBytes(args) <= kBytesMax &&
+  return replication::Grouping::IsSmall(args.size(), TotalBytes(args)) &&
          (spec.flags & commands::kBlocking) == 0 && spec.quorum_options_arg == 0 && NamesAllItsKeys(spec) &&
          commands::TakesOneRound(spec, args);
 }
@@ -38,7 +37,7 @@ size_t ConvoyPolicy::LengthFor(const std::deque<PipelineMember>& queue, size_t s
     if (length == PipelineMember::kSharedMembersMax || slots > kSlotsMax ||
         bytes > PipelineMember::kSharedBytesMax)
       break;
-    if (!member.may_join_convoy || !member.may_share || !member.answer.empty()) break;
+    if (!member.may_join_convoy || !member.may_share() || !member.answer.empty()) break;
     if (member.kind == PipelineMember::Kind::kScript && scripts_of_loop > kScriptsOfLoopMax) break;
     // A batch with scripts may end after any statement, which would split an EXEC.
     if (member.is_batch() && last_batch != nullptr && last_batch->kind != member.kind) break;

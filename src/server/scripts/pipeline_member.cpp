@@ -15,10 +15,9 @@ PipelineMember::PipelineMember(Kind its_kind, std::vector<commands::Statement> i
       statements(std::move(its_statements)),
       done(std::move(its_done)),
       bytes(commands::ArgumentBytes(statements)),
-      may_share(bytes <= kSharedBytesMax),
       may_join_convoy(convoys) {
   constexpr size_t kFewSlots = 16;  // bounds the search for busy slots
-  if (!may_share) return;
+  if (is_large()) return;
   for (const commands::Statement& statement : statements) {
     const auto args = commands::ViewsOf(statement.args);
     statement.script ? AddSlotsOfKeys(commands::KeysOfScript(args), &slots)
@@ -43,7 +42,7 @@ bool PipelineMember::SharesASlotWith(const PipelineMember& other) const {
 
 // A batch in one slot needs no holds, so it joins only others of that slot.
 bool PipelineMember::BelongsWith(const PipelineMember& other) const {
-  return may_share && other.may_share && is_batch() && kind == other.kind &&
+  return may_share() && other.may_share() && is_batch() && kind == other.kind &&
          (slots.size() == 1) == (other.slots.size() == 1) && SharesASlotWith(other);
 }
 
@@ -64,7 +63,7 @@ std::string PipelineMember::TakeReply(resp::ElementWalker* elements) const {
   std::string reply;
   if (kind == Kind::kExec) resp::ReplyWriter(&reply).Array(statements.size());
   for (size_t i = 0; i < statements.size(); ++i)
-    reply += elements->Next().value_or("-ERR the command's reply is malformed\r\n");
+    reply += elements->Next().value_or(commands::kMalformedStatementReply);
   return reply;
 }
 

@@ -35,6 +35,8 @@ struct PipelineMember {
 
   bool is_batch() const { return kind == Kind::kScript || kind == Kind::kExec; }
   bool is_plain() const { return kind >= Kind::kCommand; }
+  bool is_large() const { return bytes > kSharedBytesMax; }
+  bool may_share() const { return !is_large() && !must_run_alone; }
   bool MayWrite() const;
   bool SharesASlotWith(const PipelineMember& other) const;
   /// Whether a batch with both needs hardly more slots than each of them.
@@ -49,9 +51,9 @@ struct PipelineMember {
   Kind kind;
   std::vector<commands::Statement> statements;
   CommandRunner::Done done;
-  size_t bytes;         ///< of its arguments
-  SlotList slots = {};  ///< that it declares, sorted and distinct; empty if it is large
-  bool may_share;       ///< false if it is large, or must run by itself after a failure
+  size_t bytes;                 ///< of its arguments
+  SlotList slots = {};          ///< that it declares, sorted and distinct; empty if it is large
+  bool must_run_alone = false;  ///< after a failure
   bool is_confined = false;
   bool may_join_convoy;
   uint64_t number = 0;      ///< in the order of arrival

@@ -65,7 +65,6 @@ struct Session {
   std::unique_ptr<SlotOrder>
       slot_order;  ///< made for a pipeline with transactions, if that setting is `none`
   std::shared_ptr<BatchPipeline> batches;  ///< made for the first script or EXEC
-  bool joins_batches = false;              ///< the current command is on keys, but goes there, too
   SyncOptions sync;
   MultiState multi;
   TrackingState tracking;

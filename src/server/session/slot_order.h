@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "orrery/base/marks.h"
 #include "orrery/base/slot.h"
 #include "server/session/key_slots.h"
 
@@ -42,6 +43,7 @@ class SlotOrder {
   }
   bool Admits(const Use& use) const {
     if (use.kind == Kind::kRounds && with_rounds_ == kWithRoundsMax) return false;
+    if (ORRERY_MUTATION("unordered-pipelines-overtake-in-a-slot")) return true;
     return (use.kind == Kind::kCommand || !commands_.HasAny(use.slots)) &&
            (use.kind == Kind::kBatch || !batches_.HasAny(use.slots));
   }

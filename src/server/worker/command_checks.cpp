@@ -36,10 +36,6 @@ struct Candidate : ClientCommand {
   }
 };
 
-CheckResult WaitIf(bool must_wait) {
-  return must_wait ? kWait : kRun;
-}
-
 CheckResult RequirePassword(const Candidate& c) {
   if (c.client.may_run_commands() || c.entry.Has(commands::kNoAuth)) return kRun;
   return c.Refuse("NOAUTH Authentication required.");
@@ -80,7 +76,7 @@ CheckResult RestrictSubscribers(const Candidate& c) {
 }
 
 CheckResult AwaitEarlierCommands(const Candidate& c) {
-  return WaitIf(MustAwaitEarlierCommands(c.worker, c));
+  return CheckOrder(c.worker, c);
 }
 
 bool PlansFromCatalog(const Candidate&, const CommandEntry& entry, commands::Args) {
@@ -182,7 +178,11 @@ CheckResult TellPipeline(const Candidate& c) {
 template <auto... kChecks>
 CheckResult FirstObjection(const Candidate& candidate) {
   CheckResult result = kRun;
-  static_cast<void>((((result = kChecks(candidate)) == kRun) && ...));
+  const auto passes = [&result](CheckResult one) {
+    if (one != kRun) result = one;
+    return one == kRun || one == kJoinBatches;
+  };
+  static_cast<void>((passes(kChecks(candidate)) && ...));
   return result;
 }
 

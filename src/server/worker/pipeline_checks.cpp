@@ -28,19 +28,18 @@ class Arrival {
         args_(command.args),
         setting_(worker->config().ordered_pipelines) {}
 
-  bool MustWait() {
-    session_.joins_batches = false;
+  CheckResult Check() {
     if (session_.slot_order != nullptr && setting_ != OrderedPipelines::kNone) {
-      if (client_.has_pending_replies()) return true;
+      if (client_.has_pending_replies()) return CheckResult::kWait;
       session_.slot_order.reset();
     }
-    if (setting_ == OrderedPipelines::kNone) return MustWaitForOwnSlots();
-    if (OrdersAllWrites(setting_)) return MustWaitForAll() || MustWaitForOtherSlots();
+    if (setting_ == OrderedPipelines::kNone) return WaitIf(MustWaitForOwnSlots());
+    if (OrdersAllWrites(setting_)) return WaitIf(MustWaitForAll() || MustWaitForOtherSlots());
     const bool may_take_rounds = entry_.spec->routing != commands::RoutingPolicy::kOneKey;
-    if (has_batches() || may_take_rounds) session_.joins_batches = MayJoinBatches();
-    const bool must_wait = !session_.joins_batches && MustWaitForAll();
-    if (must_wait && session_.batches != nullptr) session_.batches->convoys().OnWait();
-    return must_wait;
+    if ((has_batches() || may_take_rounds) && MayJoinBatches()) return CheckResult::kJoinBatches;
+    if (!MustWaitForAll()) return CheckResult::kRun;
+    if (session_.batches != nullptr) session_.batches->convoys().OnWait();
+    return CheckResult::kWait;
   }
 
   [[gnu::noinline]] void OnRun() {
@@ -162,8 +161,8 @@ class Arrival {
 
 }  // namespace
 
-bool MustAwaitEarlierCommands(Worker& worker, const ClientCommand& command) {
-  return Arrival(&worker, command).MustWait();
+CheckResult CheckOrder(Worker& worker, const ClientCommand& command) {
+  return Arrival(&worker, command).Check();
 }
 
 void NoteInPipeline(Worker& worker, const ClientCommand& command) {

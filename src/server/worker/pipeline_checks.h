@@ -6,8 +6,8 @@ namespace orrery::server {
 
 class Worker;
 
-/// Whether the command must wait for earlier ones of its client. Sets Session::joins_batches. Safe to repeat.
-bool MustAwaitEarlierCommands(Worker& worker, const ClientCommand& command);
+/// kWait if the command must wait for earlier ones of its client, else kRun or kJoinBatches. Safe to repeat.
+CheckResult CheckOrder(Worker& worker, const ClientCommand& command);
 /// The command has passed that and all other checks, and runs now.
 void NoteInPipeline(Worker& worker, const ClientCommand& command);
 

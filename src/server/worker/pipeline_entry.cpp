@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "orrery/base/marks.h"
 #include "server/worker/command_checks.h"
 #include "server/worker/worker.h"
 
@@ -66,9 +67,9 @@ void AddExec(Worker* worker, ClientConnection* client, std::vector<commands::Sta
     return FitsConvoy(*one.spec, commands::ViewsOf(one.args));
   };
   const bool convoys = is_ordered && std::ranges::all_of(statements, fits);
-  AddMember(worker, client,
-            {MemberKind::kExec, std::move(statements), is_ordered ? Confined::kNever : Confined::kIfFewSlots,
-             convoys, std::move(done)});
+  const bool may_overtake = !is_ordered || ORRERY_MUTATION("pipelined-transactions-overtake");
+  const Confined confined = may_overtake ? Confined::kIfFewSlots : Confined::kNever;
+  AddMember(worker, client, {MemberKind::kExec, std::move(statements), confined, convoys, std::move(done)});
 }
 
 void AddCommand(ServerCall& call) {

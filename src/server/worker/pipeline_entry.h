@@ -20,7 +20,7 @@ void AddScript(Worker* worker, ClientConnection* client, commands::Statement scr
 /// REQUIRES: MultiState::IsPlain() was true.
 void AddExec(Worker* worker, ClientConnection* client, std::vector<commands::Statement> statements,
              CommandRunner::Done done);
-/// The handler of a command on keys, if Session::joins_batches says so.
+/// The handler of a command on keys, after CheckResult::kJoinBatches.
 void AddCommand(ServerCall& call);
 
 }  // namespace orrery::server

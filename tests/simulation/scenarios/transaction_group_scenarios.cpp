@@ -279,6 +279,16 @@ class ConvoyScenario : public GroupScenario {
   Command SetTwo(size_t slot, size_t other, int value) {
     return {"MSET", Own(slot), std::to_string(value), Own(other), std::to_string(value)};
   }
+  /// Transactions in one slot each.
+  std::vector<Command> Increments(size_t count, size_t slots) {
+    std::vector<Command> commands;
+    for (size_t i = 0; i < count; ++i)
+      commands.insert(commands.end(), {{"MULTI"}, {"INCR", Own(i % slots)}, {"EXEC"}});
+    return commands;
+  }
+  void RunUntilConvoyStarts() {
+    for (const uint64_t before = Times("convoy starts"); Times("convoy starts") == before;) RunFor(100);
+  }
 };
 
 TEST_F(ConvoyScenario, KeepsTheOrderInAFewRoundTrips) {
@@ -299,8 +309,10 @@ TEST_F(ConvoyScenario, GivesWayToAnOlderTransaction) {
   RunFor(20'000);
   const uint64_t before = Times("convoy gives way");
   const Call* call = Send(entry_, Pipeline({SetTwo(0, 1, 1), SetTwo(0, 1, 2), SetTwo(1, 2, 3)}));
-  RunFor(150'000);
+  RunUntilConvoyStarts();
+  RunFor(25'000);  // less than its patience
   EXPECT_EQ(Times("convoy gives way"), before + 1);
+  RunFor(100'000);
   EXPECT_EQ(Number({"GET", Own(0)}), 2);
   EXPECT_FALSE(call->reply);
 }
@@ -310,19 +322,47 @@ TEST_F(ConvoyScenario, FreesItsSlotsIfAMemberTakesLong) {
       entry_,
       Pipeline(
           {SetTwo(0, 1, 1), SetTwo(0, 1, 2), SetTwo(1, 2, 2), {"EVAL", "while true do end", "1", Own(3)}}));
-  RunFor(100'000);
+  RunUntilConvoyStarts();
+  RunFor(5'000);
   const Call* other = Send(home(0), {"GET", Own(0)});
-  RunFor(600'000);
+  RunFor(50'000);
   EXPECT_TRUE(other->succeeded()) << Seen(*other);
+  EXPECT_GT(Duration(other), 10'000u) << "the convoy should have held the slot";
+  RunFor(50'000);
   EXPECT_FALSE(call->reply);
   EXPECT_EQ(Number({"GET", Own(1)}), 2);
+}
+
+TEST_F(ConvoyScenario, DoesNotGetStuckTwiceWithTheSameMembers) {
+  OccupyLastSlot();
+  std::vector<Command> commands = Increments(12, /*slots=*/3);
+  commands.insert(commands.end(), {{"MULTI"}, {"INCR", Own(3)}, {"EXEC"}});
+  const uint64_t before = Times("convoy gives way");
+  Send(entry_, Pipeline(commands));
+  RunFor(200'000);
+  EXPECT_EQ(Times("convoy gives way"), before + 1);
+  EXPECT_EQ(Number({"GET", Own(2)}), 4);
+}
+
+// These transactions take no holds by themselves, so only a convoy can show how long a commit takes now.
+TEST_F(ConvoyScenario, WaitsLongerWhenTheLinksBecomeSlow) {
+  Await(Send(entry_, SetTwo(0, 1, 0)));
+  cluster().network().SetAllSlow(35'000);
+  const auto gives_way = [this] {
+    const uint64_t before = Times("convoy gives way");
+    EXPECT_EQ(Await(Send(entry_, Pipeline(Increments(8, /*slots=*/4))))[0], '*');
+    return Times("convoy gives way") > before;
+  };
+  EXPECT_TRUE(gives_way());
+  EXPECT_FALSE(gives_way() && gives_way() && gives_way());
+  Settle();
 }
 
 TEST_F(ConvoyScenario, RepeatsNoIncrementAfterACommitInDoubt) {
   const Command increment = {"INCR", Own(0)}, set = SetTwo(2, 3, 2);
   const Call* call =
       Send(entry_, Pipeline({set, increment, set, increment, set, set, {"GET", Own(1)}, increment, set}));
-  for (const uint64_t before = Times("convoy starts"); Times("convoy starts") == before;) RunFor(100);
+  RunUntilConvoyStarts();
   LeaveNextCommitInDoubt();
   const auto replies = ElementsOfReply(Await(call));
   EXPECT_EQ(replies.at(6), "$-1\r\n");

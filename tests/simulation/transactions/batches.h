@@ -10,7 +10,7 @@ namespace orrery::simulation {
 
 /// A MULTI as one command of a SimClient.
 Command Multi(const std::vector<Command>& statements);
-/// The same for a pipeline. No check knows its reply, so it is only for scenarios.
+/// The same for a pipeline.
 Command Pipeline(const std::vector<Command>& commands);
 /// The commands of a MULTI or a pipeline, or else the command itself.
 std::vector<Command> StatementsOf(const Command& command);

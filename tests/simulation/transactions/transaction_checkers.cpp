@@ -1,6 +1,7 @@
 #include "simulation/transactions/transaction_checkers.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include "orrery/base/marks.h"
@@ -8,6 +9,7 @@
 #include "simulation/describe.h"
 #include "simulation/transactions/batches.h"
 #include "simulation/transactions/isolation_check.h"
+#include "simulation/transactions/pipeline_check.h"
 
 namespace orrery::simulation {
 namespace {
@@ -73,6 +75,7 @@ void TransactionCheckers::CheckAtRest(bool isolated) {
   if (has_lost_parts_) return;
   CheckBank();
   CheckMovedElements(isolated);
+  CheckPipelines(isolated);
   if (!isolated) return;
   FailIf("bank", AuditViolation(calls_));
   FailIf("isolated", TwinViolation(calls_));
@@ -108,7 +111,8 @@ void TransactionCheckers::CheckAtomic(const Call& call) {
         (is_last || has_several) && !attempt->slots_to_commit().empty() && !changed_nothing;
     if (is_visible && !may_commit) FailIf("atomic", "a failed attempt of " + Describe(call) + " was applied");
     const bool ran_slot_by_slot = call.args[0] == "MSET" && !call.operations.empty();
-    const bool is_acknowledged = is_last && may_commit && call.succeeded() && !ran_slot_by_slot;
+    const bool is_acknowledged =
+        is_last && may_commit && call.succeeded() && !ran_slot_by_slot && call.args[0] != "PIPELINE";
     if (is_visible || is_acknowledged) CheckAllApplied(call, *attempt);
   }
 }
@@ -185,6 +189,34 @@ void TransactionCheckers::CheckMovedElements(bool isolated) {
       FailIf("moved", "the element of " + Describe(*push) + " exists " + std::to_string(times) + " times");
     }
   }
+}
+
+// The checker `survives` judges the loss of an operation's event.
+bool TransactionCheckers::IsLossExcused(const Call& call) const {
+  const auto has_lost_part = [this](const TracedAttempt* attempt) {
+    return std::ranges::any_of(EventsOf(*attempt) | std::views::values,
+                               [this](const Execution* part) { return rows_.IsLostWithAllCopies(*part); });
+  };
+  const auto is_lost = [this](const Operation* operation) {
+    return operation->promised.counter != 0 && !rows_.HasSurvived(operation->slot, operation->promised);
+  };
+  return std::ranges::any_of(call.attempts, has_lost_part) || std::ranges::any_of(call.operations, is_lost);
+}
+
+void TransactionCheckers::CheckPipelines(bool isolated) {
+  Lists lists;
+  for (const std::string& key : KeysOfKind('z')) {
+    const std::string reply = ReadAtRest({"LRANGE", key, "0", "-1"});
+    if (reply.empty()) return;
+    std::vector<std::string>& list = lists[key];
+    for (const std::string& element : ElementsOfReply(reply))
+      list.push_back(std::to_string(NumberInReply(element)));
+  }
+  if (lists.empty()) return;
+  FailIf("pipeline",
+         PushViolation(calls_, lists, std::bind_front(&TransactionCheckers::IsLossExcused, this)));
+  if (isolated)
+    FailIf("pipeline", PipelineOrderViolation(calls_, lists, cluster_.options().ordered_pipelines));
 }
 
 }  // namespace orrery::simulation

@@ -15,7 +15,7 @@ namespace orrery::simulation {
 
 class Checkers;
 
-/// The checkers for transactions (CONTRIBUTING.md): atomic, bank, moved, isolated, watch, held.
+/// The checkers for transactions (CONTRIBUTING.md): atomic, bank, moved, isolated, watch, held, pipeline.
 class TransactionCheckers {
  public:
   TransactionCheckers(Cluster* cluster, const Checkers* rows) : cluster_(*cluster), rows_(*rows) {}
@@ -49,6 +49,8 @@ class TransactionCheckers {
   std::vector<std::string> KeysOfKind(char kind) const;
   void CheckBank();
   void CheckMovedElements(bool isolated);
+  bool IsLossExcused(const Call& call) const;
+  void CheckPipelines(bool isolated);
   void FailIf(const std::string& checker, const std::string& violation);
 
   Cluster& cluster_;

@@ -1,5 +1,6 @@
 #include "simulation/transactions/transaction_kinds.h"
 
+#include <format>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -25,6 +26,10 @@ constexpr const char* kMoveScript =
 constexpr const char* kMsetScript =
     "for i = 1, #ARGV, 2 do if i == 5 then redis.call('GET', ARGV[1]) end "
     "redis.call('SET', ARGV[i], ARGV[i + 1]) end return {ok = 'OK'}";
+// These plainly use only their KEYS.
+constexpr const char* kPushScript = "return {redis.call('RPUSH', KEYS[1], ARGV[1])}";
+constexpr const char* kTwoPushesScript =
+    "return {redis.call('RPUSH', KEYS[1], ARGV[1]), redis.call('RPUSH', KEYS[2], ARGV[2])}";
 
 // The order is random, so that transactions take their slots in conflicting orders.
 std::vector<std::string> ShuffledKeys(const Draw& draw, char kind) {
@@ -101,6 +106,49 @@ Command ChooseForMixedBatches(const Draw& draw, const std::string& key) {
     if (command.size() > 1) statements.push_back(std::move(command));
   }
   return Multi(statements);
+}
+
+// Each pipeline has a mix of its own, because long runs of one kind take other paths than constant switches.
+Command ChooseForPipelines(const Draw& draw, const std::string& /*key*/) {
+  constexpr std::string_view kMixes[] = {"m", "s", "pm", "ps", "mmM", "sS", "ggwp", "wwm", "pgwmMsSG"};
+  const std::string_view mix = kMixes[draw.random.Below(std::size(kMixes))];
+  const std::vector<std::string> lists = ShuffledKeys(draw, 'z');
+  const std::string own = std::format("{}:{}", lists[0], draw.number);
+  const std::string other = std::format("{}:{}", lists[1], draw.number);
+  uint64_t number = 1000 * draw.number;
+  const auto next = [&] { return std::to_string(++number); };
+  const auto push = [&] { return Command{"RPUSH", draw.any_key('z'), next()}; };
+  std::vector<Command> commands;
+  for (uint64_t left = 2 + draw.random.Below(14); left > 0; --left) {
+    const std::string value = next();
+    switch (mix[draw.random.Below(mix.size())]) {
+      case 'p':
+        commands.push_back(push());
+        break;
+      case 'g':
+        commands.push_back({"GET", own});
+        break;
+      case 'G':
+        commands.push_back({"MGET", own, other});
+        break;
+      case 'w':
+        commands.push_back({"MSET", own, value, other, value});
+        break;
+      case 'm':
+        commands.insert(commands.end(), {{"MULTI"}, push(), {"EXEC"}});
+        break;
+      case 'M':
+        commands.insert(commands.end(), {{"MULTI"}, push(), push(), {"EXEC"}});
+        break;
+      case 's':
+        commands.push_back({"EVAL", kPushScript, "1", draw.any_key('z'), value});
+        break;
+      default:
+        commands.push_back(
+            {"EVAL", kTwoPushesScript, "2", draw.any_key('z'), draw.any_key('z'), value, next()});
+    }
+  }
+  return Pipeline(commands);
 }
 
 }  // namespace orrery::simulation
