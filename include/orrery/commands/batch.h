@@ -24,7 +24,7 @@ struct Restriction;
 /// Redis's error for a command that would add data when there is no room. Clients recognize its text.
 inline constexpr std::string_view kOutOfRoom = "OOM command not allowed when used memory > 'maxmemory'.";
 
-/// Stands for a statement's reply that is missing in the reply to its batch.
+/// What a statement gets if the reply to its batch has no element for it.
 inline constexpr std::string_view kMalformedStatementReply = "-ERR the command's reply is malformed\r\n";
 
 /// Redis's reply to the commands that wait behind a busy script or function.

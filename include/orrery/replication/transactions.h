@@ -66,7 +66,7 @@ struct Grouping {
   static constexpr size_t kSlotsMax = 4096;
   using Slots = absl::InlinedVector<SlotId, kUsualSlots>;
 
-  /// Whether a transaction with so many arguments is small enough to share.
+  /// Whether a transaction of this size may share its attempts.
   static bool IsSmall(size_t words, size_t bytes) { return words <= 512 && bytes <= size_t{64} << 10; }
 
   /// Only transactions of one kind share.
