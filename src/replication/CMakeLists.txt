@@ -39,7 +39,7 @@ orrery_module(replication
     transactions/attempt_leader.cpp transactions/commit_record.cpp transactions/record_index.cpp
     transactions/record_recovery.cpp transactions/transaction_runner.cpp transactions/in_place_attempt.cpp
     transactions/attempt_guesses.cpp transactions/transaction_group.cpp transactions/transaction_lines.cpp
-    transactions/load_control.cpp
+    transactions/load_control.cpp transactions/long_waits.cpp
     incarnations/incarnation_pruner.cpp incarnations/incarnation_pruner_answers.cpp
     transfer/ownership_sync.cpp transfer/reach_check.cpp transfer/transfer_progress.cpp transfer/transfer_source.cpp
     transfer/transfer_target.cpp

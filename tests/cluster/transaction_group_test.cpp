@@ -74,5 +74,32 @@ TEST_F(BusyQueueTest, CrowdOfWideTransactionsTakesTurns) {
   EXPECT_GT(Count("transaction_restarts"), 0u);
 }
 
+// Regression: the other slot stayed locked for as long as the script ran.
+TEST_F(BusyQueueTest, TransactionThatWaitsForAScriptFreesItsOtherSlots) {
+  EXPECT_EQ(clients_[1].Run({"CONFIG", "SET", "busy-reply-threshold", "0"}), "OK");
+  EXPECT_TRUE(clients_[1].Send({"EVAL", "while true do end", "1", "busy"}));
+  // The first writers may come before the script.
+  ASSERT_TRUE(Eventually([this] {
+    EXPECT_TRUE(clients_.emplace_back(nodes_.ClientOf(0)).Send({"MSET", "busy", "1", "other", "1"}));
+    return Count("transaction_restarts") > 0;
+  }));
+  EXPECT_EQ(nodes_.Run(2, {"SET", "other", "2"}), "OK");
+}
+
+TEST_F(BusyQueueTest, PipelinedMovesAndRenamesKeepTheirOrder) {
+  constexpr size_t kJobs = 200;
+  Client& client = clients_[0];
+  for (size_t job = 0; job < kJobs; ++job) client.Send({"LPUSH", "queue", std::to_string(job)});
+  for (size_t job = 0; job < kJobs; ++job) client.Send({"RPOPLPUSH", "queue", "taken:0"});
+  for (size_t i = 0; i < kJobs; ++i)
+    client.Send({"RENAME", "taken:" + std::to_string(i), "taken:" + std::to_string(i + 1)});
+  for (size_t job = 0; job < kJobs; ++job) EXPECT_EQ(client.Receive(), std::to_string(job + 1));
+  for (size_t job = 0; job < kJobs; ++job) EXPECT_EQ(client.Receive(), std::to_string(job));
+  for (size_t i = 0; i < kJobs; ++i) EXPECT_EQ(client.Receive(), "OK");
+  EXPECT_EQ(nodes_.Run(1, {"KEYS", "*"}), "taken:" + std::to_string(kJobs));
+  EXPECT_EQ(nodes_.Run(2, {"LPOS", "taken:" + std::to_string(kJobs), "0"}), std::to_string(kJobs - 1));
+  EXPECT_LT(Count("transactions"), 2 * kJobs);
+}
+
 }  // namespace
 }  // namespace orrery::cluster

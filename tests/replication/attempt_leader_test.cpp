@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "replication/test_net.h"
+
 namespace orrery::replication {
 namespace {
 
@@ -40,12 +42,13 @@ class AttemptLeaderTest : public testing::Test {
  protected:
   static constexpr uint64_t kLeaseMs = 1500;
 
+  void AskFor(size_t slot) {
+    Request request({}, static_cast<SlotId>(slot));
+    request.args.Append("GET");
+    leader_->Submit(std::move(request), [](const Response&) {});
+  }
   void Hold(size_t first, size_t count) {
-    for (size_t slot = first; slot < first + count; ++slot) {
-      Request request({}, static_cast<SlotId>(slot));
-      request.args.Append("GET");
-      leader_->Submit(std::move(request), [](const Response&) {});
-    }
+    for (size_t slot = first; slot < first + count; ++slot) AskFor(slot);
     keepers_.AnswerAll();
   }
   // Returns the number of renewals.
@@ -57,11 +60,18 @@ class AttemptLeaderTest : public testing::Test {
     return std::exchange(keepers_.renewals, 0);
   }
 
+  size_t OffersDuring(uint64_t ms) {
+    const size_t before = keepers_.unanswered.size();
+    for (uint64_t i = 0; i < ms; ++i) {
+      clock_.Advance(1000);
+      leader_->OfferToWithdraw(/*wait_us_min=*/10'000, /*long_hold_us=*/0);
+    }
+    return keepers_.unanswered.size() - before;
+  }
+
   // Ends the attempt before its step has a reply. Returns the number of requests that follow the replies.
   size_t RequestsAfterReplies(const StepReply& to_release, bool is_release_answered_first) {
-    Request request({}, 0);
-    request.args.Append("GET");
-    leader_->Submit(std::move(request), [](const Response&) {});
+    AskFor(0);
     leader_->Restart();
     std::vector<PendingPtr> sent = std::exchange(keepers_.unanswered, {});
     const auto answer = [&](size_t index, const StepReply& reply) {
@@ -75,10 +85,12 @@ class AttemptLeaderTest : public testing::Test {
     return keepers_.unanswered.size();
   }
 
+  HandClock clock_;
   LeaseKeepers keepers_;
   PendingParts parts_;
   std::shared_ptr<AttemptLeader> leader_ = std::make_shared<AttemptLeader>(
-      AttemptLeader::Options{.id = {}, .session = {}, .lease_ms = kLeaseMs}, &keepers_, &parts_, nullptr);
+      AttemptLeader::Options{.id = {}, .session = {}, .lease_ms = kLeaseMs, .clock = &clock_}, &keepers_,
+      &parts_, nullptr);
 };
 
 TEST_F(AttemptLeaderTest, FewSlotsKeepShortLeases) {
@@ -107,8 +119,8 @@ TEST_F(AttemptLeaderTest, AllSlotsHearAtOnceThatWaitersAreRefused) {
 // A read of a missing key may make a notification, which counts like a change.
 TEST_F(AttemptLeaderTest, SlotWithOnlyNotificationsNeedsNoRoomAndIsNoAnchor) {
   leader_ = std::make_shared<AttemptLeader>(
-      AttemptLeader::Options{.id = {}, .session = {}, .bytes_max = 1000, .room_bytes = 10}, &keepers_,
-      &parts_, nullptr);
+      AttemptLeader::Options{.id = {}, .session = {}, .bytes_max = 1000, .clock = &clock_, .room_bytes = 10},
+      &keepers_, &parts_, nullptr);
   Request read({}, 0), write({}, 1);
   read.args.Append("GET");
   write.args.Append("SET");
@@ -119,6 +131,20 @@ TEST_F(AttemptLeaderTest, SlotWithOnlyNotificationsNeedsNoRoomAndIsNoAnchor) {
   leader_->SubmitLast([&] { leader_->Submit(std::move(write), [](const Response&) {}); });
   ASSERT_EQ(keepers_.unanswered.size(), 2u);
   EXPECT_EQ(keepers_.unanswered.back()->request.step->kind, Step::Kind::kRun);
+}
+
+TEST_F(AttemptLeaderTest, WaitsAsLongAsItHasWorkedBeforeItOffersToWithdraw) {
+  class Idle final : public TransactionBody {
+    void Start() override {}
+  };
+  leader_->Start(std::make_shared<Idle>(), {});
+  Hold(0, 1);
+  EXPECT_EQ(OffersDuring(200), 0u);
+  AskFor(1);
+  EXPECT_EQ(OffersDuring(199), 0u);
+  EXPECT_EQ(OffersDuring(1), 1u);
+  EXPECT_EQ(keepers_.unanswered.back()->request.slot, 1);
+  EXPECT_LT(OffersDuring(10'000), 20u);
 }
 
 TEST_F(AttemptLeaderTest, ReleaseThatFollowedItsStepIsSentOnce) {

@@ -32,7 +32,7 @@ orrery_test(simulation_scenarios_test
   SOURCES scenarios/incarnation_scenarios.cpp scenarios/crash_scenarios.cpp scenarios/damage_scenarios.cpp scenarios/found_scenarios.cpp scenarios/leaving_scenarios.cpp scenarios/membership_scenarios.cpp scenarios/merge_scenarios.cpp
           scenarios/lone_home_scenarios.cpp scenarios/partition_scenarios.cpp scenarios/scenario.cpp scenarios/stream_scenarios.cpp scenarios/transaction_scenarios.cpp scenarios/transfer_scenarios.cpp
           scenarios/trim_scenarios.cpp scenarios/crowded_slot_scenarios.cpp scenarios/large_transaction_scenarios.cpp
-          scenarios/worker_scenarios.cpp
+          scenarios/withdrawal_scenarios.cpp scenarios/worker_scenarios.cpp
           scenarios/eviction_scenarios.cpp scenarios/transaction_group_scenarios.cpp
           scenarios/contention_scenarios.cpp scenarios/script_scenarios.cpp
           scenarios/node_scenarios.cpp scenarios/time_scenarios.cpp scenarios/in_place_scenarios.cpp
@@ -53,6 +53,7 @@ orrery_test(simulation_scale_test
 # Runs all mutations that scenarios detect, and a few others. Run the script directly to try them all.
 add_test(NAME simulation_mutations
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutations $<TARGET_FILE:simulate> 300
-          scenarios no-commit-point voided-by-bare-dot clock-advanced-on-partial-merge)
+          scenarios no-commit-point voided-by-bare-dot clock-advanced-on-partial-merge
+          pipelined-transactions-overtake unordered-pipelines-overtake-in-a-slot)
 # Each needs over three minutes of a core, and shares two cores with three other tests.
 set_tests_properties(simulation_scenarios_test simulation_mutations PROPERTIES TIMEOUT 1200)

@@ -12,6 +12,7 @@
 #include "replication/protocol/step.h"
 #include "simulation/chunk_check.h"
 #include "simulation/describe.h"
+#include "simulation/transactions/batches.h"
 
 namespace orrery::simulation {
 
@@ -430,7 +431,12 @@ void Checkers::CheckReply(Operation* operation) {
 
 // After these errors clients send the command again, so no part of it may have been applied.
 void Checkers::OnCallReply(const Call& call) {
-  if (call.args[0] == "PIPELINE" && call.reply->contains("\n-")) OnUnserved(call);
+  // A pipeline may rename a key that it has not set.
+  const auto has_failed = [](const std::string& reply) {
+    return (reply.starts_with('-') || reply.contains("\n-")) && reply != "-ERR no such key\r\n";
+  };
+  if (call.args[0] == "PIPELINE" && std::ranges::any_of(ElementsOfReply(*call.reply), has_failed))
+    OnUnserved(call);
   const bool has_no_operation_to_blame = call.operations.empty() || !call.attempts.empty();
   if (has_no_operation_to_blame && (call.refused() || call.reply->starts_with("-UNKNOWN"))) OnUnserved(call);
   if (!call.refused()) return;

@@ -69,10 +69,16 @@ void ClientGate::Route(replication::PendingPtr pending) {
 
 void ClientGate::Run(const replication::SessionOptions& session, FindGrouping find_grouping,
                      MakeBody make_body, replication::Callback done) {
-  const auto make_traced = [this, call = current_call_, make_body](replication::Attempt* real) {
-    return listener_.OnAttempt(call, real)->MakeBody(make_body);
+  const auto latest = std::make_shared<TracedAttempt*>();
+  const auto make_traced = [this, call = current_call_, make_body, latest](replication::Attempt* real) {
+    *latest = listener_.OnAttempt(call, real);
+    return (*latest)->MakeBody(make_body);
   };
-  real_.transactions->Run(session, std::move(find_grouping), make_traced, InThisCall(std::move(done)));
+  real_.transactions->Run(session, std::move(find_grouping), make_traced,
+                          [latest, go_on = InThisCall(std::move(done))](Response response) {
+                            if (*latest != nullptr) (*latest)->OnResponse(response);
+                            go_on(std::move(response));
+                          });
 }
 
 }  // namespace orrery::simulation

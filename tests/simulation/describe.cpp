@@ -36,9 +36,9 @@ std::string Slot(SlotId slot) {
 }
 
 std::string DescribeStep(const Request& request) {
-  static constexpr const char* kSteps[] = {"Run",    "Await",   "Renew",    "Prepare",
-                                           "Commit", "Apply",   "Release",  "ReadRecords",
-                                           "Forget", "LastRun", "AddPiece", "ReadPiece"};
+  static constexpr const char* kSteps[] = {"Run",      "Await",     "Renew",       "Prepare", "Commit",
+                                           "Apply",    "Release",   "ReadRecords", "Forget",  "LastRun",
+                                           "AddPiece", "ReadPiece", "Withdraw"};
   const std::string name = std::string(" ") + kSteps[static_cast<size_t>(request.step->kind)];
   if (request.step->kind == Step::Kind::kApply)
     return name + " " + DescribeDot(IdOfPart(PayloadOf(request)).second);

@@ -198,6 +198,7 @@ Options DrawOptions(uint64_t seed) {
   if (seed % 5 < 3) shard.calls_before_stamp = 1;
   if (seed % 11 < 5) shard.wide_slots_min = 2;
   if (seed % 13 < 6) shard.contenders_at_once = 1;
+  if (seed % 23 < 12) shard.slow_step_us_min = 900;
   // Without a limit, the nodes only count their bytes.
   if (seed % 9 == 0) shard.eviction.policy.order = replication::EvictionPolicy::Order::kLru;
   DrawTree(&random, &shard);

@@ -40,6 +40,7 @@ inline constexpr uint32_t kUnsyncedGrantsLevel = 3;  ///< a target asks again fo
 inline constexpr uint32_t kUsersLevel = 3;           ///< nodes enforce users, and scripts carry their rights
 inline constexpr uint32_t kWaitAofLevel = 2;
 inline constexpr uint32_t kWatchTimesLevel = 3;  ///< the version of a watched key has a time
+inline constexpr uint32_t kWithdrawLevel = 3;    ///< Step::Kind::kWithdraw
 inline constexpr uint32_t kWorkingLevel = 3;     ///< WorkingMessage
 inline constexpr uint32_t kDiskStateLevel = 3;   ///< a heartbeat can say that the disk has failed
 inline constexpr uint32_t kCurrentFeatureLevel = 3;

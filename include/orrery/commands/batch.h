@@ -114,7 +114,7 @@ struct Batch {
   /// If set, receives the messages after the commit, for the caller to publish. Must stay valid until the
   /// reply.
   ScriptMessages* messages = nullptr;
-  /// The statements are scripts that the client has sent one by one, so each gets a TIME of its own.
+  /// The client has sent the statements one by one, and some take rounds. Each script gets a TIME of its own.
   /// After kPipelineMsMax, the batch commits what has run. Its reply then has fewer elements.
   bool is_pipeline = false;
   /// The statements have nothing to do with each other, and the caller can run them one by one. So the batch

@@ -85,7 +85,7 @@ struct Grouping {
   /// Those of the slots in which it checks that keys have not changed.
   std::vector<SlotId> watched = {};
   /// Whether it may end with the reply kLostConflict, instead of waiting for the slot and starting again.
-  /// It does so only if it runs outside a line.
+  /// If the slot is at long work, the reply is kOutOfPatience. It does so only if it runs outside a line.
   bool ends_at_conflict = false;
   /// Whether it ends in the same way if many already wait for a turn, and with kOutOfPatience if an attempt
   /// takes so long that it probably waits for something.

@@ -17,6 +17,7 @@ constexpr size_t kBytesPerRound = size_t{2} << 20;
 // A script that defers its calls keeps the loop from serving others.
 constexpr uint64_t kDeferringMsMax = 1;
 constexpr size_t kMessageBytesMax = size_t{1} << 30;
+constexpr size_t kMovedBytesMax = size_t{32} << 10;
 constexpr size_t kUnshownBytesMax = size_t{256} << 10;
 
 bool NeedsNoReply(const ScriptSession& script) {
@@ -173,7 +174,20 @@ void HeldBatch::Send(const CommandSpec& spec, uint8_t db, uint8_t protocol, Args
 }
 
 void HeldBatch::OnReply(size_t index, std::string reply) {
-  if (KeepReply(index, std::move(reply))) CountAnswer();
+  if (!KeepReply(index, std::move(reply))) return;
+  EndPipelineIfLong();
+  CountAnswer();
+}
+
+// Others wait for the slots of a pipeline. And if moves bring much to a list, that becomes the anchor instead
+// of their source.
+void HeldBatch::EndPipelineIfLong() {
+  if (!job_->batch.is_pipeline) return;
+  const MoveKind moves =
+      job_->batch.statements.front().script ? MoveKind::kNone : job_->batch.statements.front().spec->moves;
+  const bool has_moved_much =
+      (moves == MoveKind::kListEnd || moves == MoveKind::kListTail) && reply_bytes_ > kMovedBytesMax;
+  if (has_moved_much || cluster().WallMs() > attempt().instant_ms() + kPipelineMsMax) end_ = started();
 }
 
 bool HeldBatch::KeepReply(size_t index, std::string reply) {
@@ -251,10 +265,8 @@ void HeldBatch::ResumeScript(std::string reply) {
 void HeldBatch::OnScriptDone() {
   if (!KeepReply(started() - 1, script_->TakeReply())) return;
   ForgetScript();
-  if (job_->batch.is_pipeline) {
-    shared_->clock.Reset();
-    if (cluster().WallMs() > attempt().instant_ms() + kPipelineMsMax) end_ = started();
-  }
+  if (job_->batch.is_pipeline) shared_->clock.Reset();
+  EndPipelineIfLong();
   if (std::exchange(is_busy_, false)) attempt().RefuseWaiters({});
   if (started() == end_ && !deferred_.empty()) {
     attempt().SubmitLast([this] { SendDeferred(); });

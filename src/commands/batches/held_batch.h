@@ -9,6 +9,7 @@
 #include "commands/across_slots/reply_joiner.h"
 #include "commands/across_slots/transaction_scope.h"
 #include "commands/batches/script_session.h"
+#include "orrery/base/marks.h"
 #include "orrery/commands/batch_runner.h"
 
 namespace orrery::commands {
@@ -56,7 +57,9 @@ class HeldBatch final : public TransactionScope {
 
   void Start() override;
   bool MayRunInPlace() const override;
-  bool TakesGuesses() const override { return job_->has_script(); }
+  bool TakesGuesses() const override {
+    return job_->has_script() || (job_->batch.is_pipeline && !ORRERY_MUTATION("convoys-take-no-guesses"));
+  }
 
  private:
   /// The number of statements that have started.
@@ -70,6 +73,7 @@ class HeldBatch final : public TransactionScope {
   /// Returns false if it has aborted the attempt.
   bool KeepReply(size_t index, std::string reply);
   void CountAnswer();
+  void EndPipelineIfLong();
   void Commit();
   void Send(const CommandSpec& spec, uint8_t db, uint8_t protocol, Args args, Dispatcher::Done done,
             const SharedStringsPtr& shared = nullptr);

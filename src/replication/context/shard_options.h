@@ -45,6 +45,10 @@ struct ShardOptions {
   /// The two limits of LoadControl. A transaction is *wide* if it has at least wide_slots_min slots.
   size_t wide_slots_min = 32;
   size_t contenders_at_once = 8;
+  /// A transaction that has waited this long behind long work gives up its other slots. It does so only a few
+  /// times, because it may need two slots that take turns at long work.
+  uint64_t slow_step_us_min = 15'000;
+  int withdrawals_max = 4;
   /// A large transaction prepares and delivers its parts a few at a time, so that turns stay short.
   size_t part_bytes_at_once = 128 << 10;
   /// A commit record of more than four times this size is stored in such pieces.

@@ -177,6 +177,8 @@ void Coordinator::Enqueue(PendingPtr pending) {
   const bool is_back = std::exchange(pending->is_coming_back, false);
   if (is_back) EndHandOver(&slot);
   if (!Admit(slot, &pending)) return;
+  if (request.step && request.step->kind == Step::Kind::kWithdraw)
+    return WithdrawSteps(&slot, std::move(pending));
   const uint64_t now_us = turn_.monotonic_us;
   pending->begun_us = request.sent_ms == 0 ? now_us : std::min(now_us, request.sent_ms * 1000);
   pending->deadline_us = context_.DeadlineUs(request, now_us);

@@ -204,6 +204,8 @@ class Coordinator final {
 
   // Requests that wait for a transaction or a long script.
   void Unpark(SlotId id);
+  void WithdrawSteps(CoordinatedSlot* slot, PendingPtr withdrawal);
+  bool IsAtLongWorkOfOthers(const CoordinatedSlot& slot, const Request& withdrawal) const;
   void ExpireHolds(uint64_t now_us);
   void RefuseWaiters(std::string_view error, uint64_t now_us, PendingQueue* waiters);
   void WatchScript(uint64_t now_us, LongCommands::OverstayingScript* script);

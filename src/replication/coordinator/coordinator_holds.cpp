@@ -1,5 +1,6 @@
-// Requests that wait while a transaction holds their slot.
+// Requests that wait while a transaction holds their slot, and steps that wait for long work.
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -16,6 +17,11 @@ void KeepYoung(const ShardContext& context, Request* request) {
   if (!request->step || request->sent_ms == 0 || ORRERY_MUTATION("waiting-steps-age")) return;
   if (!context.IsTooOld(*request, /*grace_us=*/kTickUs) || ORRERY_MUTATION("waiting-steps-outlive-a-pause"))
     request->sent_ms = context.NowMs();
+}
+
+bool IsWithdrawnBy(const Request& withdrawal, const PendingRequest& pending) {
+  const auto& step = pending.request.step;
+  return step && step->attempt == withdrawal.step->attempt && step->may_take_hold();
 }
 
 }  // namespace
@@ -49,6 +55,31 @@ void Coordinator::Unpark(SlotId id) {
   slots_[id]->queue.Prepend(&commands);
   busy_.Insert(id);
   to_visit_.Insert(id);
+}
+
+void Coordinator::WithdrawSteps(CoordinatedSlot* slot, PendingPtr withdrawal) {
+  if (IsAtLongWorkOfOthers(*slot, withdrawal->request)) {
+    const auto is_named = [&](const PendingRequest& one) { return IsWithdrawnBy(withdrawal->request, one); };
+    const Response withdrawn{Outcome::kReply, EncodeStepReply({StepReply::Verdict::kWithdrawn})};
+    if (const auto parked = parked_.find(slot->id); parked != parked_.end())
+      completions_.FinishAll(parked->second.TakeIf(is_named), withdrawn);
+    completions_.FinishAll(slot->queue.TakeIf(is_named), withdrawn);
+    to_visit_.Insert(slot->id);
+  }
+  completions_.Finish(std::move(withdrawal), {Outcome::kReply, EncodeStepReply({})});
+}
+
+// A step that only waits for a probe or for short holds stays, however slow the links are.
+bool Coordinator::IsAtLongWorkOfOthers(const CoordinatedSlot& slot, const Request& withdrawal) const {
+  const SlotId id = slot.id;
+  if (holds().IsHeldBy(id, withdrawal.step->attempt) && !ORRERY_MUTATION("holders-withdraw")) return false;
+  if (ORRERY_MUTATION("steps-withdrawn-from-any-queue")) return true;
+  if (context_.IsOccupied(id) || catch_up_.Merging(id) || share_.IsUsedUp(id)) return true;
+  if ((heavy_.IsPutOff(id) || heavy_reads_.IsPutOff(id)) && !slot.queue.empty())
+    return !IsWithdrawnBy(withdrawal, slot.queue.front());
+  const uint64_t long_hold_us = std::min(DecodeLongHold(PayloadOf(withdrawal)), turn_.monotonic_us);
+  return holds().IsHeldSince(id, turn_.monotonic_us - long_hold_us) &&
+         !ORRERY_MUTATION("long-holds-are-no-long-work");
 }
 
 void Coordinator::ExpireHolds(uint64_t now_us) {

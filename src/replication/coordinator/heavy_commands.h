@@ -30,6 +30,7 @@ class HeavyCommands {
   bool MustWait(const Request& request) const { return is_share_used_up() && IsLikeAHeavyOne(request); }
   /// request: the first in its slot's queue.
   void PutOff(const Request& request) { (request.sent_ms != 0 ? forwarded_ : own_).Insert(request.slot); }
+  bool IsPutOff(SlotId slot) const { return own_.Contains(slot) || forwarded_.Contains(slot); }
   bool has_put_off() const { return !own_.empty() || !forwarded_.empty(); }
 
   void BeginTurn();

@@ -30,6 +30,7 @@ class HeavyReads {
   }
   bool MustWait(const Request& request) const { return is_share_used_up() && IsLikeAHeavyOne(request); }
   void PutOff(SlotId slot) { put_off_.Insert(slot); }
+  bool IsPutOff(SlotId slot) const { return put_off_.Contains(slot); }
   bool has_put_off() const { return !put_off_.empty(); }
 
   void RenewShare() {

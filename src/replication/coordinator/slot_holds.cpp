@@ -117,7 +117,8 @@ SlotHolds::Effect SlotHolds::Run(const Request& request, storage::Transaction&& 
   if (hold == nullptr && step.takes_hold()) {
     const uint64_t token = context_.random->Next64() | 1;
     const causality::SlotClock& clock = context_.slots->At(request.slot).clock();
-    hold = holds_.Emplace(request.slot, std::move(fresh), step.attempt, token, clock);
+    hold = holds_.Emplace(request.slot, std::move(fresh), step.attempt, token, clock,
+                          context_.clock->MonotonicUs());
   }
   if (step.kind == Step::Kind::kApply) return Apply(request, hold);
   if (hold != nullptr && hold->attempt == step.attempt) return RunAsHolder(request, hold, packer);

@@ -48,6 +48,9 @@ class SlotHolds {
   bool IsHeldBy(SlotId slot, const AttemptId& attempt) const {
     return IsHeld(slot) && holds_.Find(slot)->attempt == attempt;
   }
+  bool IsHeldSince(SlotId slot, uint64_t since_us) const {
+    return IsHeld(slot) && holds_.Find(slot)->taken_us <= since_us;
+  }
   /// Whether the request must wait until its slot's hold has ended.
   bool MustWait(const Request& request) const;
   /// Whether the request may skip the slot's queue: it is the holder's next step, or will be told to yield.
@@ -76,6 +79,7 @@ class SlotHolds {
     AttemptId attempt;
     uint64_t token = 0;
     causality::SlotClock clock;  ///< the state on which the changes are based
+    uint64_t taken_us = 0;
     uint64_t steps = 0;
     size_t bytes = 0;
     NodeId via = {};  ///< none if the leader is this node

@@ -28,6 +28,7 @@ Traits TraitsOfStep(const Step& step) {
     case Step::Kind::kReadRecords:
     case Step::Kind::kAddPiece:
     case Step::Kind::kReadPiece:
+    case Step::Kind::kWithdraw:
       break;
   }
   return {};
@@ -56,7 +57,7 @@ Step DecodeStep(Decoder* in) {
   step.sequence = in->GetVarint();
   step.token = in->GetU64();
   step.lease_ms = in->GetVarint();
-  if (step.kind > Step::Kind::kReadPiece) in->Fail();
+  if (step.kind > Step::Kind::kWithdraw) in->Fail();
   return step;
 }
 
@@ -80,6 +81,16 @@ Request StepRequest(const SessionOptions& session, SlotId slot, const Step& step
 
 std::string_view PayloadOf(const Request& request) {
   return request.args[0];
+}
+
+std::string EncodeLongHold(uint64_t age_us) {
+  PieceEncoder<kVarintBytesMax> piece;
+  piece.PutVarint(age_us);
+  return std::string(piece.bytes());
+}
+
+uint64_t DecodeLongHold(std::string_view payload) {
+  return Decoder(payload).GetVarint();
 }
 
 std::string EncodeStepReply(StepReply reply, const AfterPiece& after_piece) {
@@ -109,7 +120,7 @@ std::optional<StepReply> TakeStepReply(Response* response) {
   reply.changed_bytes = in.GetVarint();
   const std::string_view part = in.GetBytes();
   // A RESP error begins with '-', which is not a verdict.
-  if (!in.ok() || reply.verdict > StepReply::Verdict::kLost) return std::nullopt;
+  if (!in.ok() || reply.verdict > StepReply::Verdict::kWithdrawn) return std::nullopt;
   // A large part or body keeps the memory. A copy would need fresh pages, which take much longer.
   const bool is_large_part = in.remaining() == 0 && part.size() >= kLargePartBytes;
   if (!is_large_part) reply.part = part;

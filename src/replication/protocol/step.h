@@ -44,6 +44,7 @@ struct Step {
     kLastRun = 9,      ///< like kRun, and also prepares the hold if it has small changes
     kAddPiece = 10,    ///< adds the payload to the changes, as the next piece of a large commit record
     kReadPiece = 11,   ///< returns a piece; payload: the dot of its record, and its number
+    kWithdraw = 12,    ///< ends the attempt's steps that wait behind long work; payload: EncodeLongHold
   };
 
   Kind kind = Kind::kRun;
@@ -57,9 +58,8 @@ struct Step {
   /// Only for a guess, once the leader knows it. Not encoded.
   std::shared_ptr<const HoldStamp> stamp = {};
 
-  bool takes_hold() const {
-    return (kind == Kind::kRun || kind == Kind::kLastRun || kind == Kind::kAwait) && sequence == 0;
-  }
+  bool may_take_hold() const { return kind == Kind::kRun || kind == Kind::kLastRun || kind == Kind::kAwait; }
+  bool takes_hold() const { return may_take_hold() && sequence == 0; }
   bool operator==(const Step&) const = default;
 };
 
@@ -86,12 +86,17 @@ Request StepRequest(const SessionOptions& session, SlotId slot, const Step& step
                     std::string_view payload = {}, const BytesOwner& owner = nullptr);
 std::string_view PayloadOf(const Request& request);
 
+/// The age from which the hold of another attempt counts as long work.
+std::string EncodeLongHold(uint64_t age_us);
+uint64_t DecodeLongHold(std::string_view payload);
+
 struct StepReply {
   enum class Verdict : uint8_t {
     kDone = 0,
-    kChanged = 1,  ///< done, and the hold has changes
-    kYield = 2,    ///< an older transaction holds the slot; for a guess, see Guesser::Submit
-    kLost = 3,     ///< the hold or record is gone, or the step does not fit the slot's state
+    kChanged = 1,    ///< done, and the hold has changes
+    kYield = 2,      ///< an older transaction holds the slot; for a guess, see Guesser::Submit
+    kLost = 3,       ///< the hold or record is gone, or the step does not fit the slot's state
+    kWithdrawn = 4,  ///< a kWithdraw has taken the step out of its queue
   };
   Verdict verdict = Verdict::kDone;
   uint64_t token = 0;

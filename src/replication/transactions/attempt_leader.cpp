@@ -19,13 +19,14 @@ void AttemptLeader::Start(std::shared_ptr<TransactionBody> body, std::vector<Slo
   takes_guesses_ = options_.guesses != nullptr && body_->TakesGuesses();
   may_read_ = !body_->IsBlind() || ORRERY_MUTATION("blind-rounds-need-a-read-quorum");
   first_ = std::move(first);
+  started_us_ = options_.clock->MonotonicUs();
   first_.empty() ? StartBody() : Acquire(first_.front(), Step::Kind::kAwait);
 }
 
 void AttemptLeader::Acquire(SlotId slot, Step::Kind kind) {
   Held& held = held_[slot];
   Request request = StepRequest(options_.session, slot, StepIn(held, kind));
-  ++held.steps;
+  CountStep(&held);
   held.has_asked_for_stamp = true;
   Send(std::move(request), [this, slot](const StepReply& reply) {
     if (takes_guesses_) KeepStamp(slot, reply);
@@ -34,6 +35,7 @@ void AttemptLeader::Acquire(SlotId slot, Step::Kind kind) {
 }
 
 void AttemptLeader::OnAcquired() {
+  if (is_awaiting()) started_us_ = asked_us_ = options_.clock->MonotonicUs();
   if (++acquired_ == first_.size()) return StartBody();
   if (acquired_ > 1) return;
   for (size_t i = 1; i < first_.size(); ++i) Acquire(first_[i], Step::Kind::kRun);
@@ -46,6 +48,10 @@ void AttemptLeader::StartBody() {
 }
 
 // ---- steps ----
+
+void AttemptLeader::CountStep(Held* held) {
+  if (held->steps++ == 0) asked_us_ = options_.clock->MonotonicUs();
+}
 
 Step AttemptLeader::StepIn(const Held& held, Step::Kind kind) const {
   const uint64_t lease_ms = options_.lease_ms + spared_renewals_ * kRenewalMs +
@@ -99,6 +105,7 @@ std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response&& response)
     ending.contended = slot;
     for (const auto& each : held_) ending.slots.push_back(each.first);
   }
+  if (reply && reply->verdict == StepReply::Verdict::kWithdrawn) ending.withdrawn = slot;
   if (const auto clock_ms = reply ? std::nullopt : ClockOfLateReply(response.reply)) {
     ending.late = slot;
     ending.late_clock_ms = *clock_ms;
@@ -157,7 +164,7 @@ void AttemptLeader::SendCommand(Step::Kind kind, Held* held, PendingPtr command)
   SetStep(StepIn(*held, kind), &request);
   request.traits.reads = request.traits.reads && may_read_;
   request.instant = instant_;
-  ++held->steps;
+  CountStep(held);
   ++held->commands;
   if (trust != GuessPolicy::Trust::kNever) return SendWithGuess(std::move(command), *held, trust, writes);
   held->gets_guesses = false;
@@ -189,6 +196,25 @@ void AttemptLeader::Renew() {
     // A step that still waits for the slot will take it with an earlier, shorter lease.
     if (held.token != 0) held.spared_renewals = spared_renewals_;
   }
+}
+
+// The attempt would lose its work, so it waits at least as long as that has taken. It asks the slots in
+// turns, each time the wait has grown by a third.
+void AttemptLeader::OfferToWithdraw(uint64_t wait_us_min, uint64_t long_hold_us) {
+  if (phase_ != Phase::kRunning) return;
+  const uint64_t work_us =
+      ORRERY_MUTATION("long-transactions-withdraw-at-once") ? 0 : asked_us_ - started_us_;
+  const uint64_t last_wait_us = offered_us_ - std::min(offered_us_, asked_us_);
+  const uint64_t now_us = options_.clock->MonotonicUs();
+  if (now_us < asked_us_ + std::max({wait_us_min, work_us, last_wait_us + last_wait_us / 3})) return;
+  offered_us_ = now_us;
+  const auto is_missing = [](const auto& each) { return each.second.token == 0; };
+  auto missing = std::find_if(held_.upper_bound(offered_slot_), held_.end(), is_missing);
+  if (missing == held_.end()) missing = std::ranges::find_if(held_, is_missing);
+  if (missing == held_.end()) return;
+  offered_slot_ = missing->first;
+  SendBundle();
+  Notify(offered_slot_, StepIn(missing->second, Step::Kind::kWithdraw), EncodeLongHold(long_hold_us));
 }
 
 bool AttemptLeader::Tick() {

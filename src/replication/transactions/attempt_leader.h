@@ -46,6 +46,8 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     /// The slot that an older transaction holds, if that was the reason.
     std::optional<SlotId> contended = {};
     std::vector<SlotId> slots = {};  ///< with that, all that the attempt has asked for
+    /// The slot in which it has waited for long work, if that was the reason.
+    std::optional<SlotId> withdrawn = {};
     /// The slot that the attempt has reached too late for its instant, if that was the reason.
     std::optional<SlotId> late = {};
     uint64_t late_clock_ms = 0;  ///< of that slot's coordinator
@@ -66,6 +68,11 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   /// Renews the leases that need it. Call this every kRenewalMs.
   void Renew();
   static constexpr uint64_t kRenewalMs = 300;
+  /// If the attempt has waited for a slot, and for at least wait_us_min, asks that slot to end the wait if it
+  /// is at long work. long_hold_us: see EncodeLongHold. Call this often.
+  void OfferToWithdraw(uint64_t wait_us_min, uint64_t long_hold_us);
+  /// Whether it waits for its first slot, and holds none.
+  bool is_awaiting() const { return !first_.empty() && acquired_ == 0; }
   /// Call this ten times a second. Returns whether the attempt is large and makes progress, so that others
   /// should wait for it.
   bool Tick();
@@ -117,6 +124,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   void Acquire(SlotId slot, Step::Kind kind);
   void OnAcquired();
   void StartBody();
+  void CountStep(Held* held);
   Step StepIn(const Held& held, Step::Kind kind) const;
   void Notify(SlotId slot, const Step& step, std::string_view payload = {});
   /// Adds a step to the bundle. Calls on_reply with the StepReply, but only if the step succeeds while the
@@ -169,7 +177,11 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   std::function<void(Ending)> on_end_;
   std::shared_ptr<TransactionBody> body_;
   std::vector<SlotId> first_;
-  size_t acquired_ = 0;  ///< of these
+  size_t acquired_ = 0;      ///< of these
+  uint64_t started_us_ = 0;  ///< without the wait for the first of these
+  uint64_t asked_us_ = 0;    ///< for its latest slot
+  uint64_t offered_us_ = 0;  ///< to withdraw
+  SlotId offered_slot_ = 0;
   Instant instant_;
   Phase phase_ = Phase::kRunning;
   std::map<SlotId, Held> held_;

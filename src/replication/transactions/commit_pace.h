@@ -12,6 +12,8 @@ namespace orrery::replication {
 /// so its duration shows how slow the nodes and the network are. Pure.
 class CommitPace {
  public:
+  explicit CommitPace(uint64_t slow_step_us_min) : slow_step_us_min_(slow_step_us_min) {}
+
   /// The first commit sets the pace, because a group forms right after it. A later one changes little.
   void OnCommit(uint64_t duration_us) {
     constexpr uint64_t kSmoothing = 8, kStepUs = 50'000;
@@ -27,12 +29,16 @@ class CommitPace {
     return std::clamp<uint64_t>(kCommitsPerTurn * usual_us_ / kTickUs, 1, kTicksMax);
   }
 
+  /// A step that has taken this long has probably waited for something.
+  uint64_t slow_step_us() const { return std::max(slow_step_us_min_, usual_us_); }
+  /// A hold of this age is long work.
+  uint64_t long_hold_us() const { return 2 * slow_step_us_min_ + kCommitsPerHold * usual_us_; }
+
   /// How long an attempt that can give way may keep its slots before it commits. On a fast network, their
   /// other clients hardly notice that.
   uint64_t patience_us() const {
-    constexpr uint64_t kWorkUs = 30'000, kCommits = 6;
     if (ORRERY_MUTATION("convoys-wait-for-a-whole-turn")) return turn_ticks() * kTickUs;
-    return std::min(std::max(kWorkUs + kCommits * usual_us_, 2 * too_short_us_), kTicksMax * kTickUs);
+    return std::min(std::max(long_hold_us(), 2 * too_short_us_), kTicksMax * kTickUs);
   }
   /// This patience has run out. The network may have become slow, and only a commit can show that.
   void OnTimeout(uint64_t patience_us) {
@@ -42,7 +48,9 @@ class CommitPace {
 
  private:
   static constexpr uint64_t kTicksMax = 30;
+  static constexpr uint64_t kCommitsPerHold = 6;
 
+  const uint64_t slow_step_us_min_;
   uint64_t usual_us_ = 0;
   uint64_t too_short_us_ = 0;
 };

@@ -21,8 +21,9 @@ struct WaitingTransaction {
   Callback done;
   causality::HybridTime begun = 0;  ///< its age in conflicts and lanes
   Grouping grouping = {};
-  /// Is called if one attempt takes so long that it probably waits for something. Optional.
-  std::function<void()> on_stuck = nullptr;
+  /// Is called if it waits for long work, or probably does. Returns whether it is a group that has dissolved.
+  /// Optional.
+  std::function<bool()> on_stuck = nullptr;
   /// For a group: the number of slots that its first member declares.
   std::optional<size_t> member_width = {};
 };
@@ -48,6 +49,7 @@ class TransactionGroup : public std::enable_shared_from_this<TransactionGroup> {
   std::shared_ptr<TransactionBody> MakeBody(Attempt* attempt);
   /// Ends the group without effect, unless it is committing. May end the transaction before it returns.
   void Dissolve();
+  bool is_dissolved() const { return is_dissolved_; }
   /// Takes the response to the whole group, and calls the callbacks of the members that it concerns.
   Ending Conclude(Response response);
 

@@ -79,9 +79,13 @@ void TransactionLines::StartLine(std::vector<WaitingTransaction> members, Queue 
   Grouping joint = JointGrouping(members);
   const auto group = line.group =
       std::make_shared<TransactionGroup>(std::move(members), &line.waiting, context_.clock);
+  const auto on_stuck = [this, id, group] {
+    OnStuck(id);
+    return group->is_dissolved();
+  };
   lead_({line.session, std::bind_front(&TransactionGroup::MakeBody, group),
          [this, id, group](Response response) { OnGroupEnded(id, group->Conclude(std::move(response))); },
-         begun, std::move(joint), [this, id] { OnStuck(id); }, member_width});
+         begun, std::move(joint), on_stuck, member_width});
 }
 
 // Returns those that wait in it.

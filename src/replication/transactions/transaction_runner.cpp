@@ -91,25 +91,48 @@ void TransactionRunner::RunWithHolds(WaitingTransaction transaction) {
   running.done = std::move(transaction.done);
   running.on_stuck = std::move(transaction.on_stuck);
   running.member_width = transaction.member_width;
-  const Grouping::Slots& slots = transaction.grouping.slots;
-  if (slots.empty()) running.later_kind = transaction.grouping.kind;
-  running.ends_at_conflict = transaction.grouping.ends_at_conflict;
-  running.ends_if_delayed = transaction.grouping.ends_if_delayed;
-  running.footprint = Footprint::Of(slots, context_.options.wide_slots_min);
+  running.grouping = std::move(transaction.grouping);
+  running.footprint = Footprint::Of(running.grouping.slots, context_.options.wide_slots_min);
   if (!running.footprint.is_wide()) return StartAttempt(&running);
-  if (running.ends_if_delayed && load_.waiting() >= kCrowd && !ORRERY_MUTATION("convoys-wait-in-crowds"))
+  if (running.grouping.ends_if_delayed && load_.waiting() >= kCrowd &&
+      !ORRERY_MUTATION("convoys-wait-in-crowds"))
     return Finish(&running, {Outcome::kReply, std::string(kLostConflict)});
   AwaitTurn(&running);
 }
 
-// The timer does nothing to an attempt that is committing.
-void TransactionRunner::LimitPatience(Running* running) {
-  const uint64_t patience_us = pace_.patience_us();
-  running->patience_timer = context_.timers->After(patience_us, [this, running, patience_us] {
-    pace_.OnTimeout(patience_us);
-    running->is_out_of_patience = true;
-    std::shared_ptr(running->attempt)->Restart();
+void TransactionRunner::ScheduleCheck() {
+  constexpr uint64_t kChecksPerSlowStep = 3;
+  if (check_timer_ != runtime::kNoTimer) return;
+  check_timer_ = context_.timers->After(context_.options.slow_step_us_min / kChecksPerSlowStep, [this] {
+    check_timer_ = runtime::kNoTimer;
+    CheckDelays();
+    if (!running_.empty()) ScheduleCheck();
   });
+}
+
+// An attempt that waits keeps its other slots from their clients.
+void TransactionRunner::CheckDelays() {
+  const uint64_t now_us = context_.clock->MonotonicUs();
+  std::vector<std::shared_ptr<AttemptLeader>> too_slow;
+  for (auto& [id, running] : running_) {
+    if (running.attempt == nullptr) continue;
+    if (running.grouping.ends_if_delayed && now_us >= running.attempt_us + running.patience_us) {
+      running.is_out_of_patience = true;
+      too_slow.push_back(running.attempt);
+    } else if (MayWithdraw(running)) {
+      running.attempt->OfferToWithdraw(pace_.slow_step_us(), pace_.long_hold_us());
+    }
+  }
+  for (const auto& attempt : too_slow) attempt->Restart();  // unless it is committing
+}
+
+// An attempt that holds nothing withdraws only to make room in its lane and its line. Once is enough for
+// that.
+bool TransactionRunner::MayWithdraw(const Running& running) const {
+  if (!context_.view->Supports(kWithdrawLevel) || ORRERY_MUTATION("steps-never-withdrawn")) return false;
+  if (running.attempt->is_awaiting() && running.withdrawals > 0) return false;
+  return running.withdrawals < context_.options.withdrawals_max ||
+         ORRERY_MUTATION("withdrawals-have-no-limit");
 }
 
 // May end the transaction.
@@ -136,18 +159,27 @@ void TransactionRunner::StartAdmitted() {
 }
 
 void TransactionRunner::StartAttempt(Running* running, std::vector<SlotId> first) {
+  if (running->withdrawals < context_.options.withdrawals_max &&
+      !ORRERY_MUTATION("each-transaction-finds-long-work-anew")) {
+    if (const auto busy = long_waits_.FindBusy(running->grouping.slots)) return AwaitLongWork(running, *busy);
+  }
+  LeadAttempt(running, std::move(first));
+}
+
+void TransactionRunner::LeadAttempt(Running* running, std::vector<SlotId> first) {
   ++running->options.id.number;
   const auto attempt = std::make_shared<AttemptLeader>(
       running->options, &router_, context_.pending_parts,
       [this, running](AttemptLeader::Ending ending) { OnAttemptEnded(running, std::move(ending)); });
   running->attempt = attempt;
-  if (running->ends_if_delayed) LimitPatience(running);
+  running->attempt_us = context_.clock->MonotonicUs();
+  running->patience_us = pace_.patience_us();
+  ScheduleCheck();
   AddNew(running->late_slots, &first);
   attempt->Start(running->make_body(attempt.get()), std::move(first));
 }
 
 void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending ending) {
-  if (running->ends_if_delayed) context_.timers->Cancel(running->patience_timer);
   // The body may not need the slot, or may need no read quorum there.
   if (ending.is_refused_before_body && !std::exchange(running->footprint.probes, {}).empty() &&
       !ORRERY_MUTATION("refused-probes-end-the-transaction"))
@@ -155,10 +187,12 @@ void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending e
   if (ending.commit_us) pace_.OnCommit(*ending.commit_us);
   if (ending.response) return Finish(running, std::move(*ending.response));
   ++context_.stats.transaction_restarts;
+  if (running->is_out_of_patience && ending.is_restart) pace_.OnTimeout(running->patience_us);
   if (running->is_out_of_patience) return Finish(running, {Outcome::kReply, std::string(kOutOfPatience)});
-  if (ending.contended && running->ends_at_conflict)
+  if (ending.contended && running->grouping.ends_at_conflict)
     return Finish(running, {Outcome::kReply, std::string(kLostConflict)});
   if (ending.contended) return OnYield(running, *ending.contended, ending.slots);
+  if (ending.withdrawn) return AwaitLongWork(running, *ending.withdrawn);
   if (ending.is_restart) return StartAttempt(running);
   if (ending.misguessed) return OnWrongGuess(running, *ending.misguessed);
   if (ending.late) return OnLate(running, *ending.late, ending.late_clock_ms);
@@ -176,7 +210,9 @@ void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending e
 
 // The transaction keeps its age. Sooner or later it is the oldest one, and then it never yields.
 void TransactionRunner::OnYield(Running* running, SlotId contended, const std::vector<SlotId>& slots) {
-  if (running->later_kind != Grouping::Kind::kAlone && !ORRERY_MUTATION("undeclared-slots-get-no-line"))
+  const Grouping& grouping = running->grouping;
+  if (grouping.slots.empty() && grouping.kind != Grouping::Kind::kAlone &&
+      !ORRERY_MUTATION("undeclared-slots-get-no-line"))
     return MoveToLine(running, contended);
   if (running->contended) load_.OnLostAgain(running->options.id.transaction);
   running->contended = contended;
@@ -186,6 +222,31 @@ void TransactionRunner::OnYield(Running* running, SlotId contended, const std::v
   AwaitTurn(running);
 }
 
+// Nobody must wait behind the transaction, in its lane, its line or its group.
+void TransactionRunner::AwaitLongWork(Running* running, SlotId slot) {
+  ORRERY_MARK("transaction withdraws from long work");
+  long_waits_.NoteBusy(slot);
+  const bool has_dissolved =
+      running->on_stuck && !ORRERY_MUTATION("withdrawn-groups-stay-together") && running->on_stuck();
+  if (has_dissolved || running->grouping.ends_at_conflict)
+    return Finish(running, {Outcome::kReply, std::string(kOutOfPatience)});
+  const TransactionId id = running->options.id.transaction;
+  ++running->withdrawals;
+  running->contended = slot;
+  if (!ORRERY_MUTATION("withdrawn-transactions-keep-their-turn")) load_.OnEnded(id);
+  running->awaits_long_work = long_waits_.TryAdd(slot, id);
+  running->attempt = nullptr;
+  if (!running->awaits_long_work) LeadAttempt(running, {slot});
+  StartAdmitted();
+}
+
+// More long work may follow. So the next attempt takes that slot first.
+void TransactionRunner::OnLongWorkEnded(const TransactionId& id) {
+  Running& running = running_.at(id);
+  running.awaits_long_work = false;
+  AwaitTurn(&running);
+}
+
 void TransactionRunner::MoveToLine(Running* running, SlotId slot) {
   const auto entry = running_.extract(running->options.id.transaction);
   Running& moved = entry.mapped();
@@ -193,7 +254,7 @@ void TransactionRunner::MoveToLine(Running* running, SlotId slot) {
               std::move(moved.make_body),
               std::move(moved.done),
               entry.key().begun,
-              {{slot}, moved.later_kind}});
+              {{slot}, moved.grouping.kind}});
 }
 
 void TransactionRunner::OnWrongGuess(Running* running, SlotId slot) {
@@ -224,18 +285,17 @@ void TransactionRunner::Tick() {
   const uint64_t stuck_ticks = std::max(pace_.turn_ticks(), kStuckTicksMin);
   work_ticks_ = 0;
   std::vector<Running*> resting;
-  std::vector<std::function<void()>> stuck;
+  std::vector<std::function<bool()>> stuck;
   for (auto& [id, running] : running_) {
     if (running.attempt == nullptr) {
-      if (!load_.IsWaiting(id)) resting.push_back(&running);
+      if (!load_.IsWaiting(id) && !running.awaits_long_work) resting.push_back(&running);
       continue;
     }
     if (++running.ticks % kTicksPerRenewal == 0) running.attempt->Renew();
     if (running.attempt->Tick() && running.ticks < kWorkTicksMax &&
         !ORRERY_MUTATION("long-scripts-not-reported"))
       work_ticks_ = std::max(work_ticks_, running.ticks);
-    if (++running.turn_ticks >= stuck_ticks && running.on_stuck)
-      stuck.push_back(std::exchange(running.on_stuck, nullptr));
+    if (++running.turn_ticks >= stuck_ticks && running.on_stuck) stuck.push_back(running.on_stuck);
   }
   for (Running* running : resting) StartAttempt(running);
   for (const auto& on_stuck : stuck) on_stuck();
@@ -247,8 +307,9 @@ void TransactionRunner::Stop() {
   paused_.clear();
   lines_.Clear();
   load_.Clear();
+  long_waits_.Clear();
+  context_.timers->Cancel(std::exchange(check_timer_, runtime::kNoTimer));
   for (auto& [id, running] : std::exchange(running_, {})) {
-    context_.timers->Cancel(running.patience_timer);
     if (running.attempt != nullptr) running.attempt->Drop();
   }
 }

@@ -14,6 +14,7 @@
 #include "replication/transactions/attempt_leader.h"
 #include "replication/transactions/commit_pace.h"
 #include "replication/transactions/load_control.h"
+#include "replication/transactions/long_waits.h"
 #include "replication/transactions/transaction_lines.h"
 
 namespace orrery::replication {
@@ -32,8 +33,8 @@ class TransactionRunner final : public Transactions {
   /// Runs the transactions that have waited for the end of the turn, as InPlaceAttempts if possible.
   void RunInPlace();
   bool has_work() const { return !waiting_.empty(); }
-  /// Whether a transaction has begun and not ended, and does not wait for its turn.
-  bool is_leading() const { return running_.size() > load_.waiting(); }
+  /// Whether a transaction has begun and not ended, and waits neither for its turn nor for long work.
+  bool is_leading() const { return running_.size() > load_.waiting() + long_waits_.size(); }
   /// Starts the transactions that Roles::pause has held back, if it is over.
   void OnRolesChanged();
   void Tick();
@@ -47,25 +48,25 @@ class TransactionRunner final : public Transactions {
     AttemptLeader::Options options;
     MakeBody make_body;
     Callback done;
-    std::function<void()> on_stuck;
-    /// If it has declared no slot: what it may share once it has found a contended one.
-    Grouping::Kind later_kind = Grouping::Kind::kAlone;
-    bool ends_at_conflict = false;
-    bool ends_if_delayed = false;
+    std::function<bool()> on_stuck;
+    Grouping grouping;
+    uint64_t attempt_us = 0;   ///< when the latest attempt began
+    uint64_t patience_us = 0;  ///< of that attempt, if it ends_if_delayed
     bool is_out_of_patience = false;
-    runtime::TimerId patience_timer = runtime::kNoTimer;
     Footprint footprint;
     std::optional<size_t> member_width;
-    /// nullptr: it waits for its turn, or else the next tick starts one.
+    /// nullptr: it waits for its turn or for long work, or else the next tick starts one.
     std::shared_ptr<AttemptLeader> attempt;
+    bool awaits_long_work = false;
     bool has_rivals = false;          ///< it has had to wait for its turn, or has yielded
-    std::optional<SlotId> contended;  ///< where it has yielded last
+    std::optional<SlotId> contended;  ///< where it has yielded or withdrawn last
     uint64_t deadline_us = 0;         ///< for starting again; set when the first hold is lost
     uint64_t ticks = 0;
     uint64_t turn_ticks = 0;      ///< of these, since its latest turn began
     std::set<SlotId> late_slots;  ///< later attempts hold them before they choose their instant
     int late_attempts = 0;
     int wrong_guesses = 0;
+    int withdrawals = 0;
   };
 
   struct Arrival {
@@ -77,12 +78,17 @@ class TransactionRunner final : public Transactions {
   bool MayRunInPlace() const;
   bool is_paused() const { return context_.view->roles.pause != Pause::kNone; }
   void RunWithHolds(WaitingTransaction transaction);
-  void LimitPatience(Running* running);
+  void ScheduleCheck();
+  void CheckDelays();
+  bool MayWithdraw(const Running& running) const;
   void AwaitTurn(Running* running);
   void StartAdmitted();
   void StartAttempt(Running* running, std::vector<SlotId> first = {});
+  void LeadAttempt(Running* running, std::vector<SlotId> first);
   void OnAttemptEnded(Running* running, AttemptLeader::Ending ending);
   void OnYield(Running* running, SlotId contended, const std::vector<SlotId>& slots);
+  void AwaitLongWork(Running* running, SlotId slot);
+  void OnLongWorkEnded(const TransactionId& id);
   void MoveToLine(Running* running, SlotId slot);
   void OnWrongGuess(Running* running, SlotId slot);
   void OnLate(Running* running, SlotId slot, uint64_t clock_ms);
@@ -94,7 +100,9 @@ class TransactionRunner final : public Transactions {
   GuessPolicy guesses_{&context_};
   TransactionLines lines_{&context_, std::bind_front(&TransactionRunner::RunWithHolds, this)};
   LoadControl load_{context_.options.wide_slots_min, context_.options.contenders_at_once};
-  CommitPace pace_;
+  LongWaits long_waits_{&router_, std::bind_front(&TransactionRunner::OnLongWorkEnded, this)};
+  CommitPace pace_{context_.options.slow_step_us_min};
+  runtime::TimerId check_timer_ = runtime::kNoTimer;
   bool is_admitting_ = false;
   std::vector<Arrival> waiting_;
   /// Not in the lanes, because all of them may start when the pause ends.

@@ -136,10 +136,9 @@ void BatchPipeline::Start(const GroupPtr& group) {
 
 commands::Batch BatchPipeline::BatchOf(Group* group) const {
   auto& members = group->members;
-  const auto has = [&](Member::Kind kind) { return std::ranges::contains(members, kind, &Member::kind); };
   commands::Batch batch;
-  batch.is_exec = members.size() > 1 || has(Member::Kind::kExec);
-  batch.is_pipeline = members.size() > 1 && has(Member::Kind::kScript);
+  batch.is_exec = members.size() > 1 || members[0].kind == Member::Kind::kExec;
+  batch.is_pipeline = members.size() > 1 && std::ranges::any_of(members, &Member::takes_rounds);
   batch.gives_way = group->is_convoy;
   batch.written = written_;
   batch.failure = &group->failure;
@@ -181,8 +180,9 @@ size_t BatchPipeline::CountEnded(Group* group) {
     OnFailed(group);
     return 0;
   }
-  if (group->is_convoy) convoys_.OnSuccess();
-  return std::min<uint64_t>(group->members.size(), group->elements->count());
+  const size_t ended = std::min<uint64_t>(group->members.size(), group->elements->count());
+  if (group->is_convoy) convoys_.OnCommitted(group->members.size(), ended);
+  return ended;
 }
 
 // As far as that is safe, each member gets its own chance, and so its own error.

@@ -16,11 +16,15 @@ size_t StepsOf(const PipelineMember& member, const PipelineMember* previous) {
 
 }  // namespace
 
-// Two DPUTs in one transaction would not become siblings.
-bool FitsConvoy(const commands::CommandSpec& spec, commands::Args args) {
-  return replication::Grouping::IsSmall(args.size(), TotalBytes(args)) &&
-         (spec.flags & commands::kBlocking) == 0 && spec.quorum_options_arg == 0 && NamesAllItsKeys(spec) &&
-         commands::TakesOneRound(spec, args);
+// Two DPUTs in one transaction would not become siblings. A read that takes rounds is cheaper without holds.
+ConvoyFit FitForConvoy(const commands::CommandSpec& spec, commands::Args args) {
+  using enum commands::RoutingPolicy;
+  if (!replication::Grouping::IsSmall(args.size(), TotalBytes(args)) ||
+      (spec.flags & commands::kBlocking) != 0 || spec.quorum_options_arg != 0 || !NamesAllItsKeys(spec))
+    return ConvoyFit::kNever;
+  if (commands::TakesOneRound(spec, args)) return ConvoyFit::kAlways;
+  const bool fetches = spec.routing == kGather || spec.routing == kFirstOf || spec.routing == kAllOrNone;
+  return fetches && (spec.flags & commands::kWrite) != 0 ? ConvoyFit::kWithGuesses : ConvoyFit::kNever;
 }
 
 size_t ConvoyPolicy::LengthFor(const std::deque<PipelineMember>& queue, size_t scripts_of_loop) const {
@@ -30,7 +34,8 @@ size_t ConvoyPolicy::LengthFor(const std::deque<PipelineMember>& queue, size_t s
   constexpr size_t kScriptsOfLoopMax = 3;
   if (rest_ > 0 || ORRERY_MUTATION("no-convoys")) return 0;
   size_t length = 0, steps = 0, slots = 0, bytes = 0;
-  const PipelineMember *previous = nullptr, *last_batch = nullptr;
+  bool has_exec = false, has_rounds = false;
+  const PipelineMember* previous = nullptr;
   for (const PipelineMember& member : queue) {
     slots += member.slots.size();
     bytes += member.bytes;
@@ -39,9 +44,11 @@ size_t ConvoyPolicy::LengthFor(const std::deque<PipelineMember>& queue, size_t s
       break;
     if (!member.may_join_convoy || !member.may_share() || !member.answer.empty()) break;
     if (member.kind == PipelineMember::Kind::kScript && scripts_of_loop > kScriptsOfLoopMax) break;
-    // A batch with scripts may end after any statement, which would split an EXEC.
-    if (member.is_batch() && last_batch != nullptr && last_batch->kind != member.kind) break;
-    if (member.is_batch()) last_batch = &member;
+    if (member.source != queue.front().source && !ORRERY_MUTATION("convoys-move-from-several-slots")) break;
+    // A batch that takes rounds may end after any statement, which would split an EXEC.
+    has_exec = has_exec || member.kind == PipelineMember::Kind::kExec;
+    has_rounds = has_rounds || member.takes_rounds;
+    if (has_exec && has_rounds) break;
     steps += StepsOf(member, previous);
     previous = &member;
     ++length;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <utility>
 
@@ -9,8 +10,13 @@
 
 namespace orrery::server {
 
-/// Whether the command does the same in a convoy as by itself, and needs no round trip of its own there.
-bool FitsConvoy(const commands::CommandSpec& spec, commands::Args args);
+/// Whether a command does the same in a convoy as by itself, and needs no round trip of its own there.
+enum class ConvoyFit : uint8_t {
+  kNever,
+  kWithGuesses,  ///< only if the leader can guess the rows that it fetches
+  kAlways,
+};
+ConvoyFit FitForConvoy(const commands::CommandSpec& spec, commands::Args args);
 
 /// Members of a BatchPipeline that must keep their order each wait for a round trip or two. A *convoy* runs
 /// many of them as one transaction, whatever their slots. This decides when that is worth its holds. Pure.
@@ -37,7 +43,11 @@ class ConvoyPolicy {
   }
   /// Members that are no convoy have started while nothing ran.
   void OnStep() { rest_ -= std::min<size_t>(rest_, 1); }
-  void OnSuccess() { next_rest_ = std::max(next_rest_ / 2, kRestMin); }
+  /// A convoy that ends after a few members has slow ones, or gets no guesses.
+  void OnCommitted(size_t members, size_t ended) {
+    if (ended < std::min(members, kEndedMin)) return OnFailure();
+    next_rest_ = std::max(next_rest_ / 2, kRestMin);
+  }
   /// A chance conflict is over after a few steps. At a busy key, convoys would only take turns.
   void OnFailure() {
     rest_ = next_rest_;
@@ -48,6 +58,7 @@ class ConvoyPolicy {
   static constexpr size_t kRestMin = 2, kRestMax = 4096;
   /// A longer run of plain commands is faster outside the pipeline.
   static constexpr size_t kCommandsMax = 16;
+  static constexpr size_t kEndedMin = 4;
   static constexpr size_t kSwitchesMin = 2;
 
   size_t commands_ = 0;  ///< plain ones since the last transaction

@@ -5,6 +5,7 @@
 
 #include "orrery/base/marks.h"
 #include "orrery/base/sort_unique.h"
+#include "orrery/commands/dispatcher.h"
 #include "orrery/resp/reply_writer.h"
 
 namespace orrery::server {
@@ -17,6 +18,14 @@ PipelineMember::PipelineMember(Kind its_kind, std::vector<commands::Statement> i
       bytes(commands::ArgumentBytes(statements)),
       may_join_convoy(convoys) {
   constexpr size_t kFewSlots = 16;  // bounds the search for busy slots
+  takes_rounds = kind == Kind::kScript;
+  if (kind == Kind::kTransaction) {
+    const commands::CommandSpec& spec = *statements[0].spec;
+    const auto args = commands::ViewsOf(statements[0].args);
+    takes_rounds = !commands::TakesOneRound(spec, args);
+    if (spec.moves != commands::MoveKind::kNone && spec.moves != commands::MoveKind::kKey)
+      source = SlotOf(args[1]);
+  }
   if (is_large()) return;
   for (const commands::Statement& statement : statements) {
     const auto args = commands::ViewsOf(statement.args);

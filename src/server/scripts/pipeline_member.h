@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -55,6 +56,9 @@ struct PipelineMember {
   SlotList slots = {};          ///< that it declares, sorted and distinct; empty if it is large
   bool must_run_alone = false;  ///< after a failure
   bool is_confined = false;
+  bool takes_rounds = false;  ///< it is a script, or a command that waits for replies before its last request
+  /// The slot from which it moves an element to another. That slot should become the anchor.
+  std::optional<SlotId> source = {};
   bool may_join_convoy;
   uint64_t number = 0;      ///< in the order of arrival
   std::string answer = {};  ///< its reply, if it must not start

@@ -73,8 +73,13 @@ class Arrival {
   [[gnu::noinline]] bool MayJoinBatches() const {
     if (entry_.handler != nullptr || is_queued() || session_.face == Face::kCluster) return false;
     if (!has_batches() && (client_.has_pending_replies() || !client_.is_pipelined())) return false;
-    if (!MayBatchesOverlap() || !FitsConvoy(*entry_.spec, args_)) return false;
+    const ConvoyFit fit = MayBatchesOverlap() ? FitForConvoy(*entry_.spec, args_) : ConvoyFit::kNever;
+    if (fit == ConvoyFit::kNever || (fit == ConvoyFit::kWithGuesses && !MayFetchInConvoys())) return false;
     return client_.RunsAlone(entry_, args_) || (has_batches() && session_.batches->convoys().TakesCommands());
+  }
+
+  bool MayFetchInConvoys() const {
+    return worker_.config().atomic_commands != commands::AtomicCommands::kNone && ConvoysGetGuesses(worker_);
   }
 
   bool MustWaitForAll() const {

@@ -23,13 +23,6 @@ std::vector<commands::Statement> Sole(commands::Statement statement) {
   return statements;
 }
 
-// In a convoy, each call of a script waits for a round trip, unless this node has a copy to guess its reply
-// from. A node without peers saves too little.
-bool ScriptsGainFromConvoys(Worker& worker) {
-  const replication::ClusterViewPtr view = worker.node().View();
-  return view->members.size() > 1 && view->members.size() <= view->replication_factor;
-}
-
 }  // namespace
 
 BatchPipeline& PipelineOf(Worker* worker, ClientConnection* client) {
@@ -41,6 +34,12 @@ BatchPipeline& PipelineOf(Worker* worker, ClientConnection* client) {
                                         std::bind_front(CheckAfterPause, worker, client));
   }
   return *session.batches;
+}
+
+// A node without peers has no round trips to save.
+bool ConvoysGetGuesses(Worker& worker) {
+  const replication::ClusterViewPtr view = worker.node().View();
+  return view->members.size() > 1 && view->members.size() <= view->replication_factor;
 }
 
 // With `rename-command`, a name in the source may mean another command.
@@ -55,7 +54,7 @@ void AddScript(Worker* worker, ClientConnection* client, commands::Statement scr
   const bool is_confined = IsConfinedScript(*worker, *script.script);
   Confined confined = is_ordered ? Confined::kIfOneSlot : Confined::kIfFewSlots;
   if (!is_confined || OrdersAllWrites(setting)) confined = Confined::kNever;
-  const bool convoys = is_ordered && is_confined && ScriptsGainFromConvoys(*worker);
+  const bool convoys = is_ordered && is_confined && ConvoysGetGuesses(*worker);
   AddMember(worker, client,
             {MemberKind::kScript, Sole(std::move(script)), confined, convoys, std::move(done)});
 }
@@ -64,7 +63,7 @@ void AddExec(Worker* worker, ClientConnection* client, std::vector<commands::Sta
              CommandRunner::Done done) {
   const bool is_ordered = worker->config().ordered_pipelines != OrderedPipelines::kNone;
   const auto fits = [](const commands::Statement& one) {
-    return FitsConvoy(*one.spec, commands::ViewsOf(one.args));
+    return FitForConvoy(*one.spec, commands::ViewsOf(one.args)) == ConvoyFit::kAlways;
   };
   const bool convoys = is_ordered && std::ranges::all_of(statements, fits);
   const bool may_overtake = !is_ordered || ORRERY_MUTATION("pipelined-transactions-overtake");

@@ -12,6 +12,10 @@ namespace orrery::server {
 /// Makes the pipeline if the session has none yet.
 BatchPipeline& PipelineOf(Worker* worker, ClientConnection* client);
 
+/// Whether this node has a copy of each slot to guess replies from. Otherwise each call of a script, and each
+/// fetch of a command, would take a round trip in a convoy.
+bool ConvoysGetGuesses(Worker& worker);
+
 /// Whether the script can touch only the keys that it declares.
 bool IsConfinedScript(Worker& worker, const commands::Script& script);
 

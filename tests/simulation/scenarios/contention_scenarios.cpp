@@ -14,7 +14,7 @@ class ContentionScenario : public testing::Test, protected Scenario {
   static constexpr size_t kNodes = 3, kSlots = 24, kWide = 16;
   static constexpr size_t kTransfers = 96;  ///< too many commands for a group
 
-  static Options ManySlots(uint8_t read_quorum) {
+  static Options ManySlots(uint8_t read_quorum = 2) {
     Options options = Sizes();
     options.r = read_quorum;
     options.nodes = kNodes;
@@ -29,7 +29,7 @@ class ContentionScenario : public testing::Test, protected Scenario {
     return options;
   }
 
-  explicit ContentionScenario(uint8_t read_quorum = 2) : Scenario(ManySlots(read_quorum)) {
+  explicit ContentionScenario(const Options& options = ManySlots()) : Scenario(options) {
     RunFor(kNoticedUs);
   }
 
@@ -77,7 +77,12 @@ TEST_F(ContentionScenario, NarrowTransactionDoesNotWaitBehindWideOnes) {
   Settle();
 }
 
-TEST_F(ContentionScenario, TransactionsThatWaitForAScriptLetOthersPass) {
+class PatientContentionScenario : public ContentionScenario {
+ protected:
+  PatientContentionScenario() : ContentionScenario(WithoutWithdrawals(ManySlots())) {}
+};
+
+TEST_F(PatientContentionScenario, TransactionsThatWaitForAScriptLetOthersPass) {
   Send(1, {"EVAL", "while true do end", "1", Account(3)});
   RunFor(20'000);
   Circulate(1, 2, 2);  // holds the first of its slots, and waits for the second
@@ -92,7 +97,7 @@ TEST_F(ContentionScenario, TransactionsThatWaitForAScriptLetOthersPass) {
   EXPECT_FALSE(stuck.front()->reply);
 }
 
-TEST_F(ContentionScenario, WideTransactionsThatWaitForAScriptLetOthersPass) {
+TEST_F(PatientContentionScenario, WideTransactionsThatWaitForAScriptLetOthersPass) {
   constexpr size_t kLast = kWide + 2;
   Send(1, {"EVAL", "while true do end", "1", Account(kLast + 1)});
   RunFor(20'000);
@@ -133,7 +138,7 @@ TEST_F(ContentionScenario, SlowLinksDoNotBreakUpGroups) {
 
 class ReadAllContentionScenario : public ContentionScenario {
  protected:
-  ReadAllContentionScenario() : ContentionScenario(/*read_quorum=*/kNodes) {}
+  ReadAllContentionScenario() : ContentionScenario(ManySlots(/*read_quorum=*/kNodes)) {}
 };
 
 TEST_F(ReadAllContentionScenario, BlindWritesGoOnWithoutTheirProbes) {

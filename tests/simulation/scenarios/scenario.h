@@ -26,6 +26,11 @@ class Scenario {
   /// Five nodes, N = 3, R = W = 2, one slot, no random clients or faults. Each read goes to its coordinator.
   static Options Sizes();
   static Options WithHomeReads();
+  /// Transactions keep their slots while they wait for long work, as beside a member of an older version.
+  static Options WithoutWithdrawals(Options options) {
+    options.shard.withdrawals_max = 0;
+    return options;
+  }
   /// Like Sizes(), for a cluster that four more nodes can join.
   static Options GrowingFrom(size_t nodes);
 

@@ -24,7 +24,7 @@ class GroupScenario : public testing::Test, protected Scenario {
     return options;
   }
 
-  GroupScenario() : Scenario(ThreeNodes()) { RunFor(kNoticedUs); }
+  explicit GroupScenario(const Options& options = ThreeNodes()) : Scenario(options) { RunFor(kNoticedUs); }
 
   std::string KeyOf(char kind, size_t slot) {
     const auto& keys = cluster().KeysOf(cluster().slots()[slot]);
@@ -65,6 +65,11 @@ class GroupScenario : public testing::Test, protected Scenario {
 
   const size_t entry_ = home(1);
   const uint64_t groups_before_ = Groups();
+};
+
+class PatientGroupScenario : public GroupScenario {
+ protected:
+  PatientGroupScenario() : GroupScenario(WithoutWithdrawals(ThreeNodes())) {}
 };
 
 TEST_F(GroupScenario, TransfersShareAFewCommits) {
@@ -136,7 +141,7 @@ TEST_F(GroupScenario, MovesDoNotTakeARoundTripEach) {
   Settle();
 }
 
-TEST_F(GroupScenario, ThoseThatComeWhileItWaitsShareItsTurn) {
+TEST_F(PatientGroupScenario, ThoseThatComeWhileItWaitsShareItsTurn) {
   OccupyLastSlot("for i = 1, 5e6 do end");
   const Call* holder = Send(home(2), Multi({{"LLEN", KeyOf('s', 0)}, {"LLEN", KeyOf('s', 3)}}));
   RunFor(10'000);
@@ -155,7 +160,7 @@ TEST_F(GroupScenario, WatchersOfDifferentSlotsShare) {
   EXPECT_GT(Groups(), groups_before_);
 }
 
-TEST_F(GroupScenario, GroupEndsBeforeASecondWatcherOfASlot) {
+TEST_F(PatientGroupScenario, GroupEndsBeforeASecondWatcherOfASlot) {
   const uint64_t dissolved = Times("group of transactions dissolves");
   OccupyLastSlot("for i = 1, 5e6 do end");
   const Call* first = CompareAndSet(1);
@@ -252,7 +257,7 @@ TEST_F(GroupScenario, OneKillEndsTheRepeatsOfAScript) {
 }
 
 // An older transaction holds the third slot, so a transfer that needs it gives the first slot up.
-TEST_F(GroupScenario, TransfersDoNotWaitForASlotThatOnlyAnotherOneNeeds) {
+TEST_F(PatientGroupScenario, TransfersDoNotWaitForASlotThatOnlyAnotherOneNeeds) {
   OccupyLastSlot();
   const Call* holder = Send(home(2), Multi({{"LLEN", KeyOf('s', 2)}, {"LLEN", KeyOf('s', 3)}}));
   RunFor(20'000);
@@ -264,7 +269,7 @@ TEST_F(GroupScenario, TransfersDoNotWaitForASlotThatOnlyAnotherOneNeeds) {
   EXPECT_TRUE(calls[2]->succeeded() && calls[3]->succeeded() && late->succeeded());
 }
 
-TEST_F(GroupScenario, ScriptsDoNotWaitForTheProofOfAnotherOnesGuess) {
+TEST_F(PatientGroupScenario, ScriptsDoNotWaitForTheProofOfAnotherOnesGuess) {
   OccupyLastSlot();
   const Calls calls = {Script(""), Script(""), Script("return redis.call('LLEN', '" + KeyOf('s', 3) + "')")};
   RunFor(700'000);
@@ -303,9 +308,33 @@ TEST_F(ConvoyScenario, KeepsTheOrderInAFewRoundTrips) {
   Settle();
 }
 
+TEST_F(ConvoyScenario, MovesKeepTheirOrderInAFewRoundTrips) {
+  Push(31);
+  const Command move = {"LMOVE", KeyOf('s', 0), KeyOf('s', 1), "LEFT", "RIGHT"};
+  const Call* alone = Send(entry_, move);
+  Await(alone);
+  const Call* call = Send(entry_, Pipeline(std::vector(30, move)));
+  const auto replies = ElementsOfReply(Await(call));
+  for (int i = 0; i < 30; ++i) EXPECT_EQ(NumberInReply(replies.at(i)), i + 2);
+  EXPECT_LT(Duration(call), 5 * Duration(alone));
+  Settle();
+}
+
+// Only one slot can be the anchor. If another source got its part late, it would hand the element out again.
+TEST_F(ConvoyScenario, MovesFromOtherSlotsHaveAConvoyOfTheirOwn) {
+  std::vector<Command> commands;
+  for (const size_t slot : {0, 0, 0, 1, 1}) {
+    Await(Send(entry_, {"RPUSH", KeyOf('s', slot), std::to_string(commands.size() + 1)}));
+    commands.push_back({"RPOPLPUSH", KeyOf('s', slot), KeyOf('s', 2)});
+  }
+  const uint64_t before = Times("convoy starts");
+  EXPECT_EQ(Await(Send(entry_, Pipeline(commands)))[0], '*');
+  EXPECT_EQ(Times("convoy starts"), before + 2);
+  Settle();
+}
+
 TEST_F(ConvoyScenario, GivesWayToAnOlderTransaction) {
-  OccupyLastSlot();
-  Send(home(2), Multi({{"LLEN", KeyOf('s', 2)}, {"LLEN", KeyOf('s', 3)}}));  // holds the third slot
+  Send(home(2), {"EVAL", "redis.call('GET', KEYS[1]) while true do end", "2", Own(2), Own(3)});
   RunFor(20'000);
   const uint64_t before = Times("convoy gives way");
   const Call* call = Send(entry_, Pipeline({SetTwo(0, 1, 1), SetTwo(0, 1, 2), SetTwo(1, 2, 3)}));
@@ -382,7 +411,7 @@ TEST(ConvoyCrowdScenario, DoesNotWaitForATurnBehindMany) {
   options.shard.wide_slots_min = 3;
   options.shard.contenders_at_once = 1;
   options.shard.rest_us_min = 5000;
-  Scenario s(options);
+  Scenario s(Scenario::WithoutWithdrawals(options));
   s.RunFor(kNoticedUs);
   const auto key = [&](size_t slot) {
     return s.cluster().KeysOf(s.cluster().slots()[slot]).front() + ":own";

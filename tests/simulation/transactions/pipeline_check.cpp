@@ -1,9 +1,12 @@
 #include "simulation/transactions/pipeline_check.h"
 
 #include <algorithm>
+#include <deque>
 #include <format>
 #include <ranges>
 #include <set>
+#include <string_view>
+#include <utility>
 
 #include "simulation/transactions/batches.h"
 
@@ -11,6 +14,8 @@ namespace orrery::simulation {
 namespace {
 
 using server::OrderedPipelines;
+
+constexpr std::string_view kPlainCommands[] = {"RPUSH", "LPUSH", "GET", "MGET"};
 
 struct Push {
   std::string key;
@@ -38,7 +43,7 @@ PipelineStep StepOf(const Call& call, const std::vector<Command>& queued, const 
     const size_t keys = std::stoul(command[2]);
     for (size_t i = 3; i < 3 + keys; ++i) step.pushes.push_back({command[i], command[i + keys]});
     if (command[3] == command[2 + keys]) step.kind = PipelineStep::Kind::kScriptInOneSlot;
-  } else if (command[0] != "EXEC" && command[0] != "MSET") {
+  } else if (std::ranges::contains(kPlainCommands, command[0])) {
     step.kind = PipelineStep::Kind::kCommand;
     if (command[0] == "RPUSH") step.pushes.push_back({command[1], command[2]});
   }
@@ -72,12 +77,26 @@ std::string Describe(const PipelineStep& step, const Push& push) {
                      push.reply.substr(0, push.reply.find('\r')));
 }
 
-// Only its own pipeline writes the keys of an MSET.
+int64_t Move(std::deque<int64_t>* from, std::deque<int64_t>* to) {
+  if (from->empty()) return 0;
+  to->push_front(from->back());
+  from->pop_back();
+  return to->front();
+}
+
+// Only its own pipeline writes the keys of an MSET, a RENAME or a move. 0 stands for a missing key.
 std::string ReadViolation(const std::vector<PipelineStep>& steps) {
   std::map<std::string, int64_t> values;
+  std::map<std::string, std::deque<int64_t>> queues;
   for (const auto& [call, command, reply, kind, pushes] : steps) {
+    if (command[0] == "RENAME" && (reply == "+OK\r\n") != (values[command[1]] != 0) && !reply.empty())
+      return std::format("call {} renamed {} with the reply {}", call->id, command[1], reply);
     if (reply.empty() || reply.starts_with('-')) continue;
     if (command[0] == "MSET") values[command[1]] = values[command[3]] = std::stoi(command[2]);
+    if (command[0] == "RENAME") values[command[2]] = std::exchange(values[command[1]], 0);
+    if (command[0] == "LPUSH") queues[command[1]].push_front(std::stoi(command[2]));
+    if (command[0] == "RPOPLPUSH" && NumberInReply(reply) != Move(&queues[command[1]], &queues[command[2]]))
+      return std::format("call {} moved {} from {}", call->id, NumberInReply(reply), command[1]);
     if (command[0] != "GET" && command[0] != "MGET") continue;
     const auto seen = command[0] == "GET" ? std::vector{reply} : ElementsOfReply(reply);
     for (const auto& [key, value] : std::views::zip(command | std::views::drop(1), seen)) {
@@ -127,10 +146,13 @@ bool KeepTheirOrder(const PipelineStep& earlier, const PipelineStep& later, Orde
 
 }  // namespace
 
+std::multiset<std::string> ElementsOf(const Lists& lists) {
+  return {std::from_range, lists | std::views::values | std::views::join};
+}
+
 std::string PushViolation(const std::vector<const Call*>& calls, const Lists& lists,
                           const std::function<bool(const Call&)>& is_loss_excused) {
-  std::multiset<std::string> present;
-  for (const auto& [key, elements] : lists) present.insert_range(elements);
+  const std::multiset<std::string> present = ElementsOf(lists);
   for (const PipelineStep& step : StepsOf(calls)) {
     for (const Push& push : step.pushes) {
       const size_t times = present.count(push.element);

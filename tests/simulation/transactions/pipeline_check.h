@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,7 @@ namespace orrery::simulation {
 
 /// The elements of each list at rest, by its key.
 using Lists = std::map<std::string, std::vector<std::string>>;
+std::multiset<std::string> ElementsOf(const Lists& lists);
 
 /// No element is pushed twice. A refused one is missing, and an acknowledged one is there, unless the call
 /// has lost an event for a good reason.

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -24,11 +25,16 @@ class TracedAttempt final : public replication::Attempt {
     return body;
   }
   void AddExecution(const Execution& execution) { executions_.push_back(execution); }
+  /// The transaction has ended with this attempt.
+  void OnResponse(const replication::Response& response) {
+    is_acknowledged_ = response.outcome == replication::Outcome::kReply && response.reply == reply_to_commit_;
+  }
 
   /// Also true if the leader has crashed.
   bool ended() const { return body_.expired(); }
   /// The slots that a commit must change. Empty if the body has not asked for a commit.
   const std::vector<SlotId>& slots_to_commit() const { return slots_to_commit_; }
+  bool is_acknowledged() const { return is_acknowledged_; }
   const std::vector<Execution>& executions() const { return executions_; }
 
  private:
@@ -41,6 +47,7 @@ class TracedAttempt final : public replication::Attempt {
   void Commit(std::string reply) override {
     slots_to_commit_ = real_.ChangedSlots();
     std::erase_if(slots_to_commit_, [this](SlotId slot) { return !written_.contains(slot); });
+    reply_to_commit_ = reply;
     real_.Commit(std::move(reply));
   }
   void Abort(std::string reply) override { real_.Abort(std::move(reply)); }
@@ -55,6 +62,8 @@ class TracedAttempt final : public replication::Attempt {
   std::weak_ptr<replication::TransactionBody> body_;
   std::set<SlotId> written_;  ///< other members of a group may change more
   std::vector<SlotId> slots_to_commit_;
+  std::optional<std::string> reply_to_commit_;
+  bool is_acknowledged_ = false;
   std::vector<Execution> executions_;
 };
 

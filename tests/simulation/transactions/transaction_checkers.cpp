@@ -9,7 +9,6 @@
 #include "simulation/describe.h"
 #include "simulation/transactions/batches.h"
 #include "simulation/transactions/isolation_check.h"
-#include "simulation/transactions/pipeline_check.h"
 
 namespace orrery::simulation {
 namespace {
@@ -111,9 +110,9 @@ void TransactionCheckers::CheckAtomic(const Call& call) {
         (is_last || has_several) && !attempt->slots_to_commit().empty() && !changed_nothing;
     if (is_visible && !may_commit) FailIf("atomic", "a failed attempt of " + Describe(call) + " was applied");
     const bool ran_slot_by_slot = call.args[0] == "MSET" && !call.operations.empty();
-    const bool is_acknowledged =
+    const bool has_answered_the_client =
         is_last && may_commit && call.succeeded() && !ran_slot_by_slot && call.args[0] != "PIPELINE";
-    if (is_visible || is_acknowledged) CheckAllApplied(call, *attempt);
+    if (is_visible || attempt->is_acknowledged() || has_answered_the_client) CheckAllApplied(call, *attempt);
   }
 }
 
@@ -173,14 +172,22 @@ void TransactionCheckers::CheckBank() {
   if (sum != 0) FailIf("bank", "the accounts add up to " + std::to_string(sum));
 }
 
-void TransactionCheckers::CheckMovedElements(bool isolated) {
-  std::multiset<std::string> present;
-  for (const std::string& key : KeysOfKind('s')) {
-    const std::string list = ReadAtRest({"LRANGE", key, "0", "-1"});
-    if (list.empty()) return;
-    for (const std::string& element : ElementsOfReply(list))
-      present.insert(std::to_string(NumberInReply(element)));
+std::optional<Lists> TransactionCheckers::ListsAtRest(char kind) {
+  Lists lists;
+  for (const std::string& key : KeysOfKind(kind)) {
+    const std::string reply = ReadAtRest({"LRANGE", key, "0", "-1"});
+    if (reply.empty()) return std::nullopt;
+    std::vector<std::string>& list = lists[key];
+    for (const std::string& element : ElementsOfReply(reply))
+      list.push_back(std::to_string(NumberInReply(element)));
   }
+  return lists;
+}
+
+void TransactionCheckers::CheckMovedElements(bool isolated) {
+  const std::optional<Lists> lists = ListsAtRest('s');
+  if (!lists) return;
+  const std::multiset<std::string> present = ElementsOf(*lists);
   for (const auto& [id, push] : rows_.operations()) {
     if (push->args[0] != "RPUSH" || push->args[1][0] != 's' || push->promised.counter == 0) continue;
     const size_t times = present.count(push->args[2]);
@@ -191,7 +198,7 @@ void TransactionCheckers::CheckMovedElements(bool isolated) {
   }
 }
 
-// The checker `survives` judges the loss of an operation's event.
+// The checkers `atomic` and `survives` judge each attempt and operation of the call.
 bool TransactionCheckers::IsLossExcused(const Call& call) const {
   const auto has_lost_part = [this](const TracedAttempt* attempt) {
     return std::ranges::any_of(EventsOf(*attempt) | std::views::values,
@@ -204,19 +211,12 @@ bool TransactionCheckers::IsLossExcused(const Call& call) const {
 }
 
 void TransactionCheckers::CheckPipelines(bool isolated) {
-  Lists lists;
-  for (const std::string& key : KeysOfKind('z')) {
-    const std::string reply = ReadAtRest({"LRANGE", key, "0", "-1"});
-    if (reply.empty()) return;
-    std::vector<std::string>& list = lists[key];
-    for (const std::string& element : ElementsOfReply(reply))
-      list.push_back(std::to_string(NumberInReply(element)));
-  }
-  if (lists.empty()) return;
+  const std::optional<Lists> lists = ListsAtRest('z');
+  if (!lists || lists->empty()) return;
   FailIf("pipeline",
-         PushViolation(calls_, lists, std::bind_front(&TransactionCheckers::IsLossExcused, this)));
+         PushViolation(calls_, *lists, std::bind_front(&TransactionCheckers::IsLossExcused, this)));
   if (isolated)
-    FailIf("pipeline", PipelineOrderViolation(calls_, lists, cluster_.options().ordered_pipelines));
+    FailIf("pipeline", PipelineOrderViolation(calls_, *lists, cluster_.options().ordered_pipelines));
 }
 
 }  // namespace orrery::simulation

@@ -3,12 +3,14 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "simulation/cluster.h"
 #include "simulation/operation.h"
+#include "simulation/transactions/pipeline_check.h"
 #include "simulation/transactions/traced_attempt.h"
 
 namespace orrery::simulation {
@@ -47,6 +49,8 @@ class TransactionCheckers {
   /// yet.
   std::string ReadAtRest(const std::vector<std::string_view>& command);
   std::vector<std::string> KeysOfKind(char kind) const;
+  /// nullopt if one cannot be read.
+  std::optional<Lists> ListsAtRest(char kind);
   void CheckBank();
   void CheckMovedElements(bool isolated);
   bool IsLossExcused(const Call& call) const;

@@ -1,5 +1,6 @@
 #include "simulation/transactions/transaction_kinds.h"
 
+#include <algorithm>
 #include <format>
 #include <string_view>
 #include <utility>
@@ -30,6 +31,41 @@ constexpr const char* kMsetScript =
 constexpr const char* kPushScript = "return {redis.call('RPUSH', KEYS[1], ARGV[1])}";
 constexpr const char* kTwoPushesScript =
     "return {redis.call('RPUSH', KEYS[1], ARGV[1]), redis.call('RPUSH', KEYS[2], ARGV[2])}";
+
+enum class Piece : uint8_t {
+  kPush,
+  kGet,
+  kMget,
+  kMset,
+  kRename,
+  kRenameBack,
+  kFill,
+  kMove,
+  kMoveBack,
+  kMulti,
+  kWideMulti,
+  kScript,
+  kWideScript
+};
+
+// Each pipeline has a mix of its own, because long runs of one kind take other paths than constant switches.
+std::vector<Piece> DrawMix(const Draw& draw) {
+  using enum Piece;
+  const std::vector<Piece> mixes[] = {
+      {kMulti},
+      {kScript},
+      {kPush, kMulti},
+      {kPush, kScript},
+      {kMulti, kMulti, kWideMulti},
+      {kScript, kWideScript},
+      {kGet, kGet, kMset, kPush},
+      {kMset, kMset, kMulti},
+      {kMset, kRename, kRenameBack, kGet, kScript},
+      {kMove, kMove, kMove, kMove, kMoveBack},
+      {kPush, kGet, kMget, kMset, kRename, kMove, kMulti, kWideMulti, kScript, kWideScript},
+  };
+  return mixes[draw.random.Below(std::size(mixes))];
+}
 
 // The order is random, so that transactions take their slots in conflicting orders.
 std::vector<std::string> ShuffledKeys(const Draw& draw, char kind) {
@@ -108,46 +144,51 @@ Command ChooseForMixedBatches(const Draw& draw, const std::string& key) {
   return Multi(statements);
 }
 
-// Each pipeline has a mix of its own, because long runs of one kind take other paths than constant switches.
 Command ChooseForPipelines(const Draw& draw, const std::string& /*key*/) {
-  constexpr std::string_view kMixes[] = {"m", "s", "pm", "ps", "mmM", "sS", "ggwp", "wwm", "pgwmMsSG"};
-  const std::string_view mix = kMixes[draw.random.Below(std::size(kMixes))];
+  using enum Piece;
+  const std::vector<Piece> mix = DrawMix(draw);
   const std::vector<std::string> lists = ShuffledKeys(draw, 'z');
   const std::string own = std::format("{}:{}", lists[0], draw.number);
   const std::string other = std::format("{}:{}", lists[1], draw.number);
   uint64_t number = 1000 * draw.number;
   const auto next = [&] { return std::to_string(++number); };
   const auto push = [&] { return Command{"RPUSH", draw.any_key('z'), next()}; };
-  std::vector<Command> commands;
-  for (uint64_t left = 2 + draw.random.Below(14); left > 0; --left) {
+  const auto commands_of = [&](Piece piece) -> std::vector<Command> {
     const std::string value = next();
-    switch (mix[draw.random.Below(mix.size())]) {
-      case 'p':
-        commands.push_back(push());
-        break;
-      case 'g':
-        commands.push_back({"GET", own});
-        break;
-      case 'G':
-        commands.push_back({"MGET", own, other});
-        break;
-      case 'w':
-        commands.push_back({"MSET", own, value, other, value});
-        break;
-      case 'm':
-        commands.insert(commands.end(), {{"MULTI"}, push(), {"EXEC"}});
-        break;
-      case 'M':
-        commands.insert(commands.end(), {{"MULTI"}, push(), push(), {"EXEC"}});
-        break;
-      case 's':
-        commands.push_back({"EVAL", kPushScript, "1", draw.any_key('z'), value});
-        break;
-      default:
-        commands.push_back(
-            {"EVAL", kTwoPushesScript, "2", draw.any_key('z'), draw.any_key('z'), value, next()});
+    switch (piece) {
+      case kPush:
+        return {push()};
+      case kGet:
+        return {{"GET", own}};
+      case kMget:
+        return {{"MGET", own, other}};
+      case kMset:
+        return {{"MSET", own, value, other, value}};
+      case kRename:
+        return {{"RENAME", own, other}};
+      case kRenameBack:
+        return {{"RENAME", other, own}};
+      case kFill:
+        return {{"LPUSH", own + ":queue", value}};
+      case kMove:
+        return {{"RPOPLPUSH", own + ":queue", other + ":queue"}};
+      case kMoveBack:
+        return {{"RPOPLPUSH", other + ":queue", own + ":queue"}};
+      case kMulti:
+        return {{"MULTI"}, push(), {"EXEC"}};
+      case kWideMulti:
+        return {{"MULTI"}, push(), push(), {"EXEC"}};
+      case kScript:
+        return {{"EVAL", kPushScript, "1", draw.any_key('z'), value}};
+      case kWideScript:
+        return {{"EVAL", kTwoPushesScript, "2", draw.any_key('z'), draw.any_key('z'), value, next()}};
     }
-  }
+    std::unreachable();
+  };
+  std::vector<Command> commands;
+  while (std::ranges::contains(mix, kMove) && commands.size() < 4) commands.append_range(commands_of(kFill));
+  for (uint64_t left = 2 + draw.random.Below(14); left > 0; --left)
+    commands.append_range(commands_of(mix[draw.random.Below(mix.size())]));
   return Pipeline(commands);
 }
 

@@ -23,7 +23,7 @@ Command ChooseForWatched(const Draw& draw, const std::string& key);
 /// x: MULTI with the commands of other kinds.
 Command ChooseForMixedBatches(const Draw& draw, const std::string& key);
 /// z: pipelines whose commands, scripts and MULTI blocks push distinct elements to lists. In between, they
-/// set and read keys of their own. REQUIRES: two slots.
+/// set, rename, move and read keys of their own. REQUIRES: two slots.
 Command ChooseForPipelines(const Draw& draw, const std::string& key);
 
 }  // namespace orrery::simulation
