@@ -84,11 +84,11 @@ struct Grouping {
   Kind kind = Kind::kAlone;
   /// Those of the slots in which it checks that keys have not changed.
   std::vector<SlotId> watched = {};
-  /// Whether it may end with the reply kLostConflict, instead of waiting for the slot and starting again.
-  /// If the slot is at long work, the reply is kOutOfPatience. It does so only if it runs outside a line.
+  /// Whether it ends instead of waiting for a slot and starting again, if it runs outside a line. The reply
+  /// is kLostConflict, or kOutOfPatience if the slot is at long work.
   bool ends_at_conflict = false;
-  /// Whether it ends in the same way if many already wait for a turn, and with kOutOfPatience if an attempt
-  /// takes so long that it probably waits for something.
+  /// Whether it ends with kLostConflict if many already wait for a turn, and with kOutOfPatience if an
+  /// attempt takes so long that it probably waits for something.
   bool ends_if_delayed = false;
 };
 

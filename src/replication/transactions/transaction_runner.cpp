@@ -116,14 +116,19 @@ void TransactionRunner::CheckDelays() {
   std::vector<std::shared_ptr<AttemptLeader>> too_slow;
   for (auto& [id, running] : running_) {
     if (running.attempt == nullptr) continue;
-    if (running.grouping.ends_if_delayed && now_us >= running.attempt_us + running.patience_us) {
+    const bool is_late = now_us >= running.attempt_us + running.patience_us;
+    if (running.grouping.ends_if_delayed && is_late) {
       running.is_out_of_patience = true;
       too_slow.push_back(running.attempt);
     } else if (MayWithdraw(running)) {
       running.attempt->OfferToWithdraw(pace_.slow_step_us(), pace_.long_hold_us());
+    } else if (running.withdrawals > 0 && running.attempt->is_awaiting() && is_late &&
+               !ORRERY_MUTATION("withdrawn-transactions-keep-their-turn")) {
+      load_.OnEnded(id);  // more long work has probably followed
     }
   }
   for (const auto& attempt : too_slow) attempt->Restart();  // unless it is committing
+  StartAdmitted();
 }
 
 // An attempt that holds nothing withdraws only to make room in its lane and its line. Once is enough for
@@ -181,7 +186,7 @@ void TransactionRunner::LeadAttempt(Running* running, std::vector<SlotId> first)
 
 void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending ending) {
   // The body may not need the slot, or may need no read quorum there.
-  if (ending.is_refused_before_body && !std::exchange(running->footprint.probes, {}).empty() &&
+  if (ending.is_refused_before_body && running->DropOptionalSlots() &&
       !ORRERY_MUTATION("refused-probes-end-the-transaction"))
     return StartAttempt(running);
   if (ending.commit_us) pace_.OnCommit(*ending.commit_us);
@@ -222,7 +227,7 @@ void TransactionRunner::OnYield(Running* running, SlotId contended, const std::v
   AwaitTurn(running);
 }
 
-// Nobody must wait behind the transaction, in its lane, its line or its group.
+// No other transaction must wait behind it, in its lane, its line or its group.
 void TransactionRunner::AwaitLongWork(Running* running, SlotId slot) {
   ORRERY_MARK("transaction withdraws from long work");
   long_waits_.NoteBusy(slot);
@@ -232,6 +237,7 @@ void TransactionRunner::AwaitLongWork(Running* running, SlotId slot) {
     return Finish(running, {Outcome::kReply, std::string(kOutOfPatience)});
   const TransactionId id = running->options.id.transaction;
   ++running->withdrawals;
+  running->follows_long_work = !ORRERY_MUTATION("blind-writes-need-a-quorum-after-long-work");
   running->contended = slot;
   if (!ORRERY_MUTATION("withdrawn-transactions-keep-their-turn")) load_.OnEnded(id);
   running->awaits_long_work = long_waits_.TryAdd(slot, id);
@@ -249,12 +255,14 @@ void TransactionRunner::OnLongWorkEnded(const TransactionId& id) {
 
 void TransactionRunner::MoveToLine(Running* running, SlotId slot) {
   const auto entry = running_.extract(running->options.id.transaction);
+  load_.OnEnded(entry.key());
   Running& moved = entry.mapped();
   lines_.Add({moved.options.session,
               std::move(moved.make_body),
               std::move(moved.done),
               entry.key().begun,
               {{slot}, moved.grouping.kind}});
+  StartAdmitted();
 }
 
 void TransactionRunner::OnWrongGuess(Running* running, SlotId slot) {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "orrery/replication/transactions.h"
@@ -45,19 +46,26 @@ class TransactionRunner final : public Transactions {
 
  private:
   struct Running {
+    /// Returns whether it has taken slots first that only save work. A lost conflict needs its slot.
+    bool DropOptionalSlots() {
+      const bool had_probes = !std::exchange(footprint.probes, {}).empty();
+      return std::exchange(follows_long_work, false) || had_probes;
+    }
+
     AttemptLeader::Options options;
     MakeBody make_body;
     Callback done;
     std::function<bool()> on_stuck;
     Grouping grouping;
     uint64_t attempt_us = 0;   ///< when the latest attempt began
-    uint64_t patience_us = 0;  ///< of that attempt, if it ends_if_delayed
+    uint64_t patience_us = 0;  ///< of that attempt
     bool is_out_of_patience = false;
     Footprint footprint;
     std::optional<size_t> member_width;
     /// nullptr: it waits for its turn or for long work, or else the next tick starts one.
     std::shared_ptr<AttemptLeader> attempt;
     bool awaits_long_work = false;
+    bool follows_long_work = false;   ///< so it asks for that slot first
     bool has_rivals = false;          ///< it has had to wait for its turn, or has yielded
     std::optional<SlotId> contended;  ///< where it has yielded or withdrawn last
     uint64_t deadline_us = 0;         ///< for starting again; set when the first hold is lost

@@ -280,6 +280,8 @@ TEST_F(PatientGroupScenario, ScriptsDoNotWaitForTheProofOfAnotherOnesGuess) {
 // Transactions and commands of one client, which must keep their order.
 class ConvoyScenario : public GroupScenario {
  protected:
+  explicit ConvoyScenario(const Options& options = ThreeNodes()) : GroupScenario(options) {}
+
   std::string Own(size_t slot) { return KeyOf('r', slot) + ":own"; }
   Command SetTwo(size_t slot, size_t other, int value) {
     return {"MSET", Own(slot), std::to_string(value), Own(other), std::to_string(value)};
@@ -333,8 +335,14 @@ TEST_F(ConvoyScenario, MovesFromOtherSlotsHaveAConvoyOfTheirOwn) {
   Settle();
 }
 
-TEST_F(ConvoyScenario, GivesWayToAnOlderTransaction) {
-  Send(home(2), {"EVAL", "redis.call('GET', KEYS[1]) while true do end", "2", Own(2), Own(3)});
+class PatientConvoyScenario : public ConvoyScenario {
+ protected:
+  PatientConvoyScenario() : ConvoyScenario(WithoutWithdrawals(ThreeNodes())) {}
+};
+
+TEST_F(PatientConvoyScenario, GivesWayToAnOlderTransaction) {
+  OccupyLastSlot();
+  Send(home(2), Multi({{"LLEN", KeyOf('s', 2)}, {"LLEN", KeyOf('s', 3)}}));  // holds the third slot
   RunFor(20'000);
   const uint64_t before = Times("convoy gives way");
   const Call* call = Send(entry_, Pipeline({SetTwo(0, 1, 1), SetTwo(0, 1, 2), SetTwo(1, 2, 3)}));

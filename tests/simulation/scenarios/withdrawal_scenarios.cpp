@@ -14,18 +14,20 @@ class WithdrawalScenario : public LongWorkScenario {
  protected:
   static constexpr size_t kBusy = 5;  ///< the slot that is at long work
 
-  static Options WithLongRests() {
+  static Options WithLongRests(uint8_t read_quorum) {
     Options options = WithTinySteps();
+    options.r = read_quorum;
     options.slots = kBusy + 1;
     options.shard.slices = {.unsliced_max = 16, .slice = 1};
     options.shard.rows_between_breaks = 16;
     options.shard.request_timeout_us = 3'000'000;
     options.shard.rest_us_min = 5000;  // so that time passes during long work
     options.shard.contenders_at_once = 1;
+    options.shard.takes_guesses = false;  // so that time passes during a script over two slots
     return options;
   }
 
-  WithdrawalScenario() : LongWorkScenario(WithLongRests()) {}
+  explicit WithdrawalScenario(uint8_t read_quorum = 2) : LongWorkScenario(WithLongRests(read_quorum)) {}
 
   std::string Own(size_t slot) { return cluster().KeysOf(cluster().slots()[slot]).front() + ":own"; }
   const Call* Increment(size_t slot, size_t other) {
@@ -34,7 +36,7 @@ class WithdrawalScenario : public LongWorkScenario {
   const Call* RunEndlessScript() { return Start({"EVAL", "while true do end", "1", Own(kBusy)}); }
   /// Holds the busy slot and the one before.
   const Call* RunEndlessTransaction() {
-    return Start({"EVAL", "redis.call('GET', KEYS[1]) redis.call('GET', KEYS[2]) while true do end", "2",
+    return Start({"EVAL", "while true do redis.call('GET', KEYS[1]) redis.call('GET', KEYS[2]) end", "2",
                   Own(kBusy), Own(kBusy - 1)});
   }
   const Call* Start(Command work) {
@@ -45,6 +47,13 @@ class WithdrawalScenario : public LongWorkScenario {
   bool IsServedSoon(const Call* call) {
     RunFor(kUnnoticedUs);
     return call->succeeded();
+  }
+  // Transactions of different kinds share no line, so the younger one yields and needs a turn.
+  void ExpectAFreeTurn() {
+    Send(entry_, Multi({{"GET", Own(0)}, {"GET", Own(1)}}));
+    const Call* loser = Increment(0, 1);
+    EXPECT_TRUE(IsServedSoon(loser));
+    EXPECT_GT(loser->attempts.size(), 1u);
   }
 
   const size_t entry_ = home(1);
@@ -122,11 +131,20 @@ TEST_F(WithdrawalScenario, WaitersLeaveTheirTurnsToOthers) {
   RunEndlessTransaction();
   Increment(2, kBusy);
   RunFor(3'000);
-  // Transactions of different kinds share no line, so the younger one yields and needs a turn.
-  Send(entry_, Multi({{"GET", Own(0)}, {"GET", Own(1)}}));
-  const Call* loser = Increment(0, 1);
-  EXPECT_TRUE(IsServedSoon(loser));
-  EXPECT_GT(loser->attempts.size(), 1u);
+  ExpectAFreeTurn();
+}
+
+TEST_F(WithdrawalScenario, WaitersLeaveTheirTurnsIfMoreLongWorkFollows) {
+  const Call* work = Start(WithMembers("SADD", Own(kBusy) + ":set", 30));
+  Increment(2, kBusy);
+  RunFor(30'000);
+  const Call* second = Increment(3, kBusy);
+  RunEndlessScript();
+  Await(work);
+  RunUntil([&] { return !second->attempts.empty(); });
+  RunFor(kUnnoticedUs);
+  ExpectAFreeTurn();
+  EXPECT_FALSE(second->reply);
 }
 
 TEST_F(WithdrawalScenario, TransactionEndsThoughBothItsSlotsAreAlwaysAtLongWork) {
@@ -142,6 +160,22 @@ TEST_F(WithdrawalScenario, TransactionEndsThoughBothItsSlotsAreAlwaysAtLongWork)
   }
   EXPECT_TRUE(call->succeeded()) << Seen(*call);
   EXPECT_GT(call->attempts.size(), 2u);
+}
+
+class ReadAllWithdrawalScenario : public WithdrawalScenario {
+ protected:
+  ReadAllWithdrawalScenario() : WithdrawalScenario(/*read_quorum=*/3) {}
+};
+
+TEST_F(ReadAllWithdrawalScenario, BlindWritesNeedNoReadQuorumAfterLongWork) {
+  Isolate({home(0)});
+  RunFor(kNoticedUs);
+  Command long_write = {"MSET"};
+  for (int i = 0; i < 40; ++i) long_write.insert(long_write.end(), {Own(kBusy) + std::to_string(i), "v"});
+  Start(long_write);
+  const Call* call = Send(entry_, Multi({{"SET", Own(0), "v"}, {"SET", Own(kBusy), "v"}}));
+  EXPECT_EQ(Await(call), "*2\r\n+OK\r\n+OK\r\n");
+  EXPECT_GT(call->attempts.size(), 1u);
 }
 
 }  // namespace

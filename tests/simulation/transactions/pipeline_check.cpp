@@ -84,7 +84,7 @@ int64_t Move(std::deque<int64_t>* from, std::deque<int64_t>* to) {
   return to->front();
 }
 
-// Only its own pipeline writes the keys of an MSET, a RENAME or a move. 0 stands for a missing key.
+// Only its own pipeline writes the keys of an MSET, a RENAME or a move. A missing key counts as 0.
 std::string ReadViolation(const std::vector<PipelineStep>& steps) {
   std::map<std::string, int64_t> values;
   std::map<std::string, std::deque<int64_t>> queues;
