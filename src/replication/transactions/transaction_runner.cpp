@@ -227,7 +227,7 @@ void TransactionRunner::OnYield(Running* running, SlotId contended, const std::v
   AwaitTurn(running);
 }
 
-// No other transaction must wait behind it, in its lane, its line or its group.
+// It must not delay the other transactions of its lane, its line or its group.
 void TransactionRunner::AwaitLongWork(Running* running, SlotId slot) {
   ORRERY_MARK("transaction withdraws from long work");
   long_waits_.NoteBusy(slot);
