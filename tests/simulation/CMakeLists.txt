@@ -55,5 +55,6 @@ add_test(NAME simulation_mutations
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutations $<TARGET_FILE:simulate> 300
           scenarios no-commit-point voided-by-bare-dot clock-advanced-on-partial-merge
           pipelined-transactions-overtake unordered-pipelines-overtake-in-a-slot)
-# Each needs over three minutes of a core, and shares two cores with three other tests.
-set_tests_properties(simulation_scenarios_test simulation_mutations PROPERTIES TIMEOUT 1200)
+# They need four and eight minutes of a slow core, and share two cores with three other tests.
+set_tests_properties(simulation_scenarios_test PROPERTIES TIMEOUT 1200)
+set_tests_properties(simulation_mutations PROPERTIES TIMEOUT 1800)
