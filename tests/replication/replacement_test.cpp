@@ -101,8 +101,11 @@ TEST_F(ReplacementTest, ExpiryIsReportedToTheObserver) {
 
 TEST_F(ReplacementTest, StringMayCoexistWithACollection) {
   ASSERT_TRUE(replica_.Take(Set(&writer_, "first")));
-  Both([](Transaction* t) { t->AddValue(SetRow("s", "a"), ""); });
-  ExpectTakenApart(Set(&writer_, "second"));
+  for (const char* const key : {"s", "k"}) {
+    Both([&](Transaction* t) { t->AddValue(SetRow(key, "a"), ""); });
+    EXPECT_TRUE(TryReplace(Set(&writer_, key)));
+    ExpectAsWriter();
+  }
 }
 
 TEST_F(ReplacementTest, CollectionRowIsReportedToTheObserver) {

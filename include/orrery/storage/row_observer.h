@@ -77,8 +77,8 @@ class DeferredEntries {
 /// Keeps the derived tables (kCounts, kExpiry, kIndex) up to date. These are never replicated.
 ///
 /// The observer is called for every change of a row, whether it comes from a local event, a replicated event
-/// or a merge, and before the row is put into the same batch. One kind of change may be left out: in a slot
-/// without collections, a string's only value is replaced by another one. Derived tables do not change then.
+/// or a merge, and before the row is put into the same batch. One kind of change may be left out: a
+/// string's only value is replaced by another one. Derived tables do not change then.
 ///
 /// The derived tables must depend only on the rows and on each other, never on clocks, so that they can be
 /// rebuilt. Called on the slot's loop. kCorruption means that a derived entry cannot be read.

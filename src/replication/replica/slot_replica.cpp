@@ -190,8 +190,10 @@ Status SlotReplica::ApplyToRows(const Event& event) {
 
 bool SlotReplica::TryReplace(const causality::Replacement& event, const causality::EventPtr& encoded) {
   const bool needs_cells = is_watched_ && (watch_ != nullptr || !survivors_.empty());
-  const bool is_row_alone = !needs_cells && voided_.empty() && collection_rows_ == 0;
-  if (!is_row_alone || !clock_.Covers(event.removed.dot)) return false;
+  if (needs_cells || !voided_.empty() || !clock_.Covers(event.removed.dot)) return false;
+  if (collection_rows_ > 0 && storage::IsCollectionRow(event.row_key) &&
+      !ORRERY_MUTATION("elements-replaced-like-strings"))
+    return false;
   const storage::SlotRowKey key(id_, event.row_key);
   const auto stored = store_->View(Table::kRows, key.view());
   if (!stored.ok() || !*stored) return false;

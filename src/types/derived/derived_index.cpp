@@ -283,7 +283,8 @@ storage::DeferredEntries* DerivedIndex::deferred() {
 Status DerivedIndex::OnRowChange(const ObservedChange& change, storage::RowStore* store) {
   if (change.after.cells.size() > 1) siblings_gained_ += SiblingsGained(change);
   // The common case: overwriting an existing string changes no derived data.
-  if (!change.slot_has_collections && StaysShown(change.before) && StaysShown(change.after))
+  if (StaysShown(change.before) && StaysShown(change.after) &&
+      !(change.slot_has_collections && storage::IsCollectionRow(change.row_key)))
     return Status::Ok();
   if (change.row_key == storage::kCommitRecordsRow || change.row_key == storage::kBookmarkRow)
     return Status::Ok();
