@@ -106,7 +106,13 @@ TEST_P(CountedIndexTest, AnEmptiedIndexLeavesNothing) {
 TEST_P(CountedIndexTest, AscendingKeysFillNodes) {
   for (int i = 10'000; i < 20'000; ++i) Insert(std::to_string(i));
   ExpectSame();
-  EXPECT_LT(Nodes(), 2 * 10'000 / (kIndexNodeEntriesMax / 2));
+  EXPECT_LT(Nodes(), 10'000 / (kIndexNodeEntriesMax * 2 / 3));
+}
+
+TEST_P(CountedIndexTest, DescendingKeysFillNodes) {
+  for (int i = 19'999; i >= 10'000; --i) Insert(std::to_string(i));
+  ExpectSame();
+  EXPECT_LT(Nodes(), 10'000 / (kIndexNodeEntriesMax * 2 / 3));
 }
 
 TEST_P(CountedIndexTest, AQueueStaysSmall) {

@@ -15,6 +15,14 @@ std::string_view SeparatorBetween(std::string_view below, std::string_view key) 
   return key.substr(0, static_cast<size_t>(std::ranges::mismatch(below, key).in2 - key.begin()) + 1);
 }
 
+// A node that grows at one end, like that of a queue, will probably go on to do so. Its other part may stay
+// fuller. Neither part is too small.
+size_t SplitPoint(size_t size, size_t changed) {
+  if (size <= kIndexNodeEntriesMax) return size / 2;  // its keys are long
+  if (changed == 0) return size / 4;
+  return changed + 2 >= size ? size - size / 4 : size / 2;
+}
+
 }  // namespace
 
 Result<OpenNode*> EnterRoot(OpenIndex* index, const TreeName& tree) {
@@ -71,13 +79,13 @@ Status CountedIndexWriter::Insert(std::string_view key) {
   return Status::Ok();
 }
 
-// Splits oversized nodes from the leaf up. The upper half moves to a new right sibling.
+// Splits oversized nodes from the leaf up. The upper part moves to a new right sibling.
 void CountedIndexWriter::SplitUp() {
   for (size_t depth = leaf_ + 1; depth-- > 0 && path_[depth].node->value().IsTooLarge();) {
     index_.ForgetEdges();
     IndexNode& full = path_[depth].node->Change();
     const uint8_t level = full.level();
-    IndexNode right = full.SplitAt(full.size() / 2);
+    IndexNode right = full.SplitAt(SplitPoint(full.size(), path_[depth].child));
     const std::string separator(full.is_leaf() ? SeparatorBetween(full.key(full.size() - 1), right.key(0))
                                                : right.key(0));
     const uint64_t right_count = right.Total();
