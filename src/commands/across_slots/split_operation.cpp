@@ -53,7 +53,7 @@ void SplitOperation::NoteValueBytes(size_t mean) {
 }
 
 void SplitOperation::SubmitParts(bool all) {
-  while (all || has_room_for_a_part()) {
+  while (window_.has_unsent() && (all || has_room_for_a_part())) {
     const auto next = window_.TakeNext();
     if (!next) return;
     const SlotPart& part = parts()[next->index];

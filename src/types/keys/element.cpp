@@ -89,8 +89,9 @@ std::string_view ShowValue(const Row& row, std::string* scratch) {
 }
 
 std::optional<int64_t> ShowInteger(const Row& row) {
-  std::string scratch;
-  return ParseInteger(ShowValue(row, &scratch));
+  const Cell* newest = row.NewestValue();
+  const std::optional<int64_t> base = newest == nullptr ? 0 : ParseInteger(newest->payload);
+  return base.transform([&](int64_t value) { return ClampToInt64(SumOf(row).sum + value); });
 }
 
 std::string CopiedPayload(RowTag tag, const Row& row) {
