@@ -84,6 +84,21 @@ TEST_F(ResidentStoreTest, IdleStoreEmptiesItsJournalInSlices) {
   EXPECT_EQ(OnDisk(Table::kRows).size(), 50U);
 }
 
+// Regression: each tick began a sweep over all dirty slots, which took a tenth of a quiet node's time.
+TEST_F(ResidentStoreTest, SlowWriterCausesFewSweeps) {
+  ASSERT_TRUE(Start().ok());
+  size_t ticks_with_chores = 0;
+  for (size_t tick = 0; tick < 3 * limits_.record_ticks; ++tick) {
+    store_->Put(Table::kRows, Key(tick), "v");
+    Commit();
+    store_->Tick();
+    ticks_with_chores += store_->has_chores() ? 1 : 0;
+    for (; store_->has_chores(); Commit()) store_->DoChores();
+  }
+  EXPECT_LE(ticks_with_chores, limits_.record_ticks / 10);
+  EXPECT_GE(OnDisk(Table::kRows).size(), 2 * limits_.record_ticks - 1);
+}
+
 // Regression: a dozen slices in a row made reads queue up for 10 ms.
 TEST_F(ResidentStoreTest, StoreThatIsBusyWithReadsDoesOneSlicePerTick) {
   limits_.slice_bytes = 100;

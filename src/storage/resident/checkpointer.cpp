@@ -118,12 +118,15 @@ bool Checkpointer::has_idle_work() const {
          (journal_.has_released() || has_old_records());
 }
 
+// A sweep visits all dirty slots, however little it writes. So it also takes the records that will soon be
+// old.
 void Checkpointer::DoSlice() {
   if (is_lagging()) return KeepPace(limits_.slice_bytes);
   if (!has_idle_work()) return;
   --idle_slices_left_;
   if (journal_.has_released()) return journal_.DeleteReleased(4 * limits_.slice_bytes);
-  if (!sweep_) BeginSweep(old_records_end_);
+  if (!sweep_)
+    BeginSweep(ORRERY_MUTATION("each-tick-has-its-sweep") ? old_records_end_ : ticks_[ticks_.size() / 4]);
   const uint64_t rows_before = progress_.rows();
   SweepOn(SliceEntries());
   rows_counted_ += progress_.rows() - rows_before;
