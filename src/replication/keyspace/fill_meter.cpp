@@ -12,7 +12,7 @@ namespace {
 constexpr uint64_t kBehindUs = 2'000'000;
 // A full node reports whenever this share of its limit has come or gone.
 constexpr uint64_t kReportsPerLimit = 256;
-constexpr int kTicksPerPeriod = 20;
+constexpr uint64_t kPeriodUs = 2'000'000;
 constexpr uint64_t kCountedBytesPerTurn = uint64_t{1} << 20;
 
 bool IsNearlyFull(const FillMessage& fill) {
@@ -114,18 +114,24 @@ void FillMeter::UpdateLimit() {
 }
 
 // Coordinators may be unable to evict although we have keys for it, as in a partition. We notice that when we
-// stay far above the limit and do not shrink. Rows that counting finds were there before.
+// stay far above the limit and do not shrink. Rows that counting finds were there before. A slot that is at
+// long work evicts afterward.
 void FillMeter::WatchProgress() {
+  const uint64_t now_us = ORRERY_MUTATION("long-work-counts-as-stalled-eviction")
+                              ? context_.clock->MonotonicUs()
+                              : context_.PatientNowUs();
   const uint64_t counted = ORRERY_MUTATION("counting-taken-for-growth") ? 0 : node_.counted.load();
   const FillMessage fill = Measure();
   if (fill.excess() <= fill.limit / 10) {
     node_.is_stalled = false;
     least_bytes_ = least_bytes_before_ = INT64_MAX;
-    ticks_ = 0;
+    period_end_us_ = 0;
     return;
   }
   least_bytes_ = std::min(least_bytes_, static_cast<int64_t>(fill.bytes - counted));
-  if (++ticks_ % kTicksPerPeriod != 0) return;
+  if (period_end_us_ == 0) period_end_us_ = now_us + kPeriodUs;
+  if (now_us < period_end_us_) return;
+  period_end_us_ = now_us + kPeriodUs;
   node_.is_stalled = least_bytes_ >= least_bytes_before_ && !ORRERY_MUTATION("stalled-eviction-not-noticed");
   least_bytes_before_ = std::exchange(least_bytes_, INT64_MAX);
 }

@@ -53,8 +53,8 @@ class FillMeter {
 
   // Only on the first loop.
   uint64_t bytes_max_ = 0;
-  uint64_t bytes_when_behind_ = 0;  ///< 0 unless the node is behind
-  int ticks_ = 0;
+  uint64_t bytes_when_behind_ = 0;   ///< 0 unless the node is behind
+  uint64_t period_end_us_ = 0;       ///< 0 unless the node is far above its limit
   int64_t least_bytes_ = INT64_MAX;  ///< in this period, without NodeFill::counted
   int64_t least_bytes_before_ = INT64_MAX;
 };

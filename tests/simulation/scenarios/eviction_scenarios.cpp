@@ -160,6 +160,30 @@ TEST(EvictionScenario, KeyThatTheOtherSidePersistsStaysAndWritesAreRefused) {
   EXPECT_EQ(s.At(s.away(1), {"SET", s.Name(1), "v"}), "+OK\r\n");
 }
 
+// Regression: the homes counted as stuck, so the clients of all other slots got OOM.
+TEST(EvictionScenario, SlotAtLongWorkEvictsAfterwardAndNoWriteIsRefused) {
+  Options options = Cache::ThreeNodes();
+  options.slots = 2;
+  options.shard.slices = {.unsliced_max = 16, .slice = 1};
+  options.shard.rows_between_breaks = 16;
+  options.shard.rest_us_min = 5000;  // so that time passes during long work
+  Cache s(options);
+  s.Configure("allkeys-lru", "0");
+  s.RunFor(kNoticedUs);
+  s.Fill(0, 0, 20);
+  s.Send(s.home(0), WithMembers("SADD", s.Key('m'), 1500));
+  s.RunFor(100'000);
+  s.Configure("allkeys-lru", "5000");
+  const SlotId other = s.cluster().slots()[1];
+  for (int i = 0; i < 12; ++i) {
+    s.RunFor(500'000);
+    ASSERT_EQ(s.At(s.home(1), {"SET", s.cluster().KeysOf(other)[0] + ":own", "v"}), "+OK\r\n");
+  }
+  EXPECT_GT(s.BytesAt(s.home(0)), 20'000u);
+  s.RunFor(30'000'000);
+  EXPECT_LE(s.BytesAt(s.home(0)), 5000u);
+}
+
 // Only the second home's failure detector is wrong, so the first home has no reason to doubt its rows.
 TEST(EvictionScenario, CoordinatorThatHasMissedAPersistDoesNotEvictTheKey) {
   Options options = Cache::ThreeNodes();
