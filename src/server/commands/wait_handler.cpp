@@ -42,9 +42,12 @@ class CopyWait : public std::enable_shared_from_this<CopyWait> {
         view_(call.worker.node().View()),
         wanted_(wanted),
         on_disk_(on_disk) {
-    constexpr size_t kFewSlots = 16;  // cheap to ask about, and their count may have risen
+    // A few slots are cheap to ask about. But the answer would also wait for what others have written there.
+    constexpr size_t kFewSlots = 16;
+    const bool wants_more = counted_.copies < wanted || written_.none();
     const bool still_holds = counted_.on_disk == on_disk && counted_.view.lock() == view_;
-    if (!still_holds || counted_.slots.count() <= kFewSlots) written_ |= std::exchange(counted_.slots, {});
+    if (!still_holds || (wants_more && counted_.slots.count() <= kFewSlots))
+      written_ |= std::exchange(counted_.slots, {});
   }
 
   /// A timeout of 0 means forever.
