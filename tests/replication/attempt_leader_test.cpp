@@ -64,7 +64,7 @@ class AttemptLeaderTest : public testing::Test {
     const size_t before = keepers_.unanswered.size();
     for (uint64_t i = 0; i < ms; ++i) {
       clock_.Advance(1000);
-      leader_->OfferToWithdraw(/*wait_us_min=*/10'000, /*long_hold_us=*/0);
+      leader_->OfferToWithdraw();
     }
     return keepers_.unanswered.size() - before;
   }
@@ -88,9 +88,10 @@ class AttemptLeaderTest : public testing::Test {
   HandClock clock_;
   LeaseKeepers keepers_;
   PendingParts parts_;
+  CommitPace pace_{/*slow_step_us_min=*/10'000};
   std::shared_ptr<AttemptLeader> leader_ = std::make_shared<AttemptLeader>(
-      AttemptLeader::Options{.id = {}, .session = {}, .lease_ms = kLeaseMs, .clock = &clock_}, &keepers_,
-      &parts_, nullptr);
+      AttemptLeader::Options{.id = {}, .session = {}, .lease_ms = kLeaseMs, .clock = &clock_, .pace = &pace_},
+      &keepers_, &parts_, nullptr);
 };
 
 TEST_F(AttemptLeaderTest, FewSlotsKeepShortLeases) {

@@ -90,6 +90,8 @@ struct Grouping {
   /// Whether it ends with kLostConflict if many already wait for a turn, and with kOutOfPatience if an
   /// attempt takes so long that it probably waits for something.
   bool ends_if_delayed = false;
+  /// Is called whenever it gives up its slots to wait for long work. Optional.
+  std::function<void()> on_withdrawn = nullptr;
 };
 
 inline constexpr std::string_view kLostConflict = "conflict";

@@ -52,7 +52,8 @@ void BlockingOperation::Take(SlotId slot, Args keys) {
          [this](replication::Response response) { OnTried(TakeReply(std::move(response))); });
 }
 
-// Moves an element between two slots. A woken client keeps its reservation through all three steps.
+// Moves an element between two slots. A woken client keeps its reservation through all three steps, unless it
+// has to wait for long work.
 void BlockingOperation::Move() {
   const auto start = [own_place = has_waited() ? std::string() : place()](
                          DispatchEnvironment* inside, const CommandCall& call, const SessionOptions& options,
@@ -60,13 +61,17 @@ void BlockingOperation::Move() {
     std::make_shared<GatherOperation>(inside, options, std::move(done))
         ->Start(*call.spec, call.args, SplitBySlot(*call.spec, call.args), own_place);
   };
-  const auto run = is_atomic_ ? RunAtomically : RunAcrossSlots;
-  run(&environment(), {&call_->spec(), call_->args()}, session(), start,
-      [this, alive = shared_from_this()](std::string reply) {
-        if (finished()) return;
-        if (has_waited() && !IsNull(reply)) Leave();
-        OnTried(std::move(reply));
-      });
+  const auto done = [this, alive = shared_from_this()](std::string reply) {
+    if (finished()) return;
+    if (has_waited() && !IsNull(reply)) Leave();
+    OnTried(std::move(reply));
+  };
+  const CommandCall call{&call_->spec(), call_->args()};
+  if (!is_atomic_) return RunAcrossSlots(&environment(), call, session(), start, done);
+  RunAtomically(&environment(), call, session(), start, done,
+                /*on_withdrawn=*/[this, alive = shared_from_this()] {
+                  if (has_waited() && !ORRERY_MUTATION("withdrawn-moves-keep-their-reservation")) Leave();
+                });
 }
 
 void BlockingOperation::OnTried(std::string reply) {

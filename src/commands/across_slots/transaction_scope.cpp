@@ -23,13 +23,6 @@ replication::Grouping::Kind GroupingKindOf(const CommandSpec& spec, const replic
   return spec.moves == MoveKind::kNone ? kRounds : kMove;
 }
 
-replication::Grouping GroupingOf(const CommandSpec& spec, const replication::Arguments& args) {
-  replication::Grouping grouping{.kind = GroupingKindOf(spec, args)};
-  DeclareSlots(spec, ViewsOf(args), &grouping);
-  if (spec.moves != MoveKind::kNone) grouping.slots.resize(1);  // the first key is the source
-  return grouping;
-}
-
 struct SavedCommand {
   /// REQUIRES: this object lasts until the operation finishes.
   void Start(DispatchEnvironment* environment, const SessionOptions& options, Dispatcher::Done done) const {
@@ -40,11 +33,21 @@ struct SavedCommand {
   const CommandSpec* spec;
   replication::Arguments args;
   StartOperation start;
+  std::function<void()> on_withdrawn = nullptr;
 };
 
-std::shared_ptr<const SavedCommand> Save(const CommandCall& call, const SessionOptions& session,
-                                         const StartOperation& start) {
-  const auto command = std::make_shared<SavedCommand>(SavedCommand{session, call.spec, {}, start});
+replication::Grouping GroupingOf(const SavedCommand& command) {
+  const CommandSpec& spec = *command.spec;
+  replication::Grouping grouping{.kind = GroupingKindOf(spec, command.args),
+                                 .on_withdrawn = command.on_withdrawn};
+  DeclareSlots(spec, ViewsOf(command.args), &grouping);
+  if (spec.moves != MoveKind::kNone) grouping.slots.resize(1);  // the first key is the source
+  return grouping;
+}
+
+std::shared_ptr<SavedCommand> Save(const CommandCall& call, const SessionOptions& session,
+                                   const StartOperation& start) {
+  auto command = std::make_shared<SavedCommand>(SavedCommand{session, call.spec, {}, start});
   command->args.Assign(call.args, call.shared);
   return command;
 }
@@ -96,7 +99,7 @@ void RunAsTransaction(DispatchEnvironment* environment, const std::shared_ptr<co
     }
     done(TakeReply(std::move(response)));
   };
-  const auto find_grouping = [saved = command.get()] { return GroupingOf(*saved->spec, saved->args); };
+  const auto find_grouping = [saved = command.get()] { return GroupingOf(*saved); };
   environment->transactions->Run(command->session, find_grouping, make_body, std::move(on_response));
 }
 
@@ -173,8 +176,10 @@ void RunAcrossSlots(DispatchEnvironment* environment, const CommandCall& call, c
 }
 
 void RunAtomically(DispatchEnvironment* environment, const CommandCall& call, const SessionOptions& session,
-                   const StartOperation& start, Dispatcher::Done done) {
-  RunAsTransaction(environment, Save(call, session, start), /*is_retry=*/false, std::move(done));
+                   const StartOperation& start, Dispatcher::Done done, std::function<void()> on_withdrawn) {
+  std::shared_ptr<SavedCommand> command = Save(call, session, start);
+  command->on_withdrawn = std::move(on_withdrawn);
+  RunAsTransaction(environment, std::move(command), /*is_retry=*/false, std::move(done));
 }
 
 }  // namespace orrery::commands

@@ -19,7 +19,7 @@ void AttemptLeader::Start(std::shared_ptr<TransactionBody> body, std::vector<Slo
   takes_guesses_ = options_.guesses != nullptr && body_->TakesGuesses();
   may_read_ = !body_->IsBlind() || ORRERY_MUTATION("blind-rounds-need-a-read-quorum");
   first_ = std::move(first);
-  started_us_ = options_.clock->MonotonicUs();
+  begun_us_ = working_us_ = asked_us_ = options_.clock->MonotonicUs();
   first_.empty() ? StartBody() : Acquire(first_.front(), Step::Kind::kAwait);
 }
 
@@ -35,7 +35,7 @@ void AttemptLeader::Acquire(SlotId slot, Step::Kind kind) {
 }
 
 void AttemptLeader::OnAcquired() {
-  if (is_awaiting()) started_us_ = asked_us_ = options_.clock->MonotonicUs();
+  if (is_awaiting()) working_us_ = asked_us_ = options_.clock->MonotonicUs();
   if (++acquired_ == first_.size()) return StartBody();
   if (acquired_ > 1) return;
   for (size_t i = 1; i < first_.size(); ++i) Acquire(first_[i], Step::Kind::kRun);
@@ -154,23 +154,28 @@ void AttemptLeader::SubmitLast(const std::function<void()>& submit) {
 
 void AttemptLeader::SendCommand(Step::Kind kind, Held* held, PendingPtr command) {
   Request& request = command->request;
+  const SlotId slot = request.slot;
   ++requests_;
   if (held->order == 0) held->order = requests_;
   largest_message_bytes_ = std::max(largest_message_bytes_, RequestBytes(request));
   const bool writes = request.traits.writes;
   const GuessPolicy::Trust trust = TrustIn(request, *held);
   if (trust != GuessPolicy::Trust::kNever && held->commands == options_.calls_before_stamp)
-    AskForStamp(request.slot, held);
+    AskForStamp(slot, held);
   SetStep(StepIn(*held, kind), &request);
   request.traits.reads = request.traits.reads && may_read_;
   request.instant = instant_;
   CountStep(held);
   ++held->commands;
-  if (trust != GuessPolicy::Trust::kNever) return SendWithGuess(std::move(command), *held, trust, writes);
-  held->gets_guesses = false;
-  Send(std::move(request), [this, command = std::move(command)](StepReply&& reply) mutable {
-    Answer(std::move(command), std::move(reply.body));
-  });
+  if (trust != GuessPolicy::Trust::kNever) {
+    SendWithGuess(std::move(command), *held, trust, writes);
+  } else {
+    held->gets_guesses = false;
+    Send(std::move(request), [this, command = std::move(command)](StepReply&& reply) mutable {
+      Answer(std::move(command), std::move(reply.body));
+    });
+  }
+  if (held->steps == 1) OfferIfBusy(slot);
 }
 
 void AttemptLeader::Answer(PendingPtr command, std::string reply) {
@@ -200,21 +205,32 @@ void AttemptLeader::Renew() {
 
 // The attempt would lose its work, so it waits at least as long as that has taken. It asks the slots in
 // turns, each time the wait has grown by a third.
-void AttemptLeader::OfferToWithdraw(uint64_t wait_us_min, uint64_t long_hold_us) {
+void AttemptLeader::OfferToWithdraw() {
   if (phase_ != Phase::kRunning) return;
   const uint64_t work_us =
-      ORRERY_MUTATION("long-transactions-withdraw-at-once") ? 0 : asked_us_ - started_us_;
+      ORRERY_MUTATION("long-transactions-withdraw-at-once") ? 0 : asked_us_ - working_us_;
   const uint64_t last_wait_us = offered_us_ - std::min(offered_us_, asked_us_);
   const uint64_t now_us = options_.clock->MonotonicUs();
-  if (now_us < asked_us_ + std::max({wait_us_min, work_us, last_wait_us + last_wait_us / 3})) return;
+  if (now_us <
+      asked_us_ + std::max({options_.pace->slow_step_us(), work_us, last_wait_us + last_wait_us / 3}))
+    return;
   offered_us_ = now_us;
   const auto is_missing = [](const auto& each) { return each.second.token == 0; };
   auto missing = std::find_if(held_.upper_bound(offered_slot_), held_.end(), is_missing);
   if (missing == held_.end()) missing = std::ranges::find_if(held_, is_missing);
-  if (missing == held_.end()) return;
-  offered_slot_ = missing->first;
+  if (missing != held_.end()) OfferIn(offered_slot_ = missing->first);
+}
+
+// Many scripts may use the slot without declaring it. Each of them would keep its other slots while it waits.
+void AttemptLeader::OfferIfBusy(SlotId slot) {
+  if (!may_withdraw() || !options_.long_waits->IsBusy(slot)) return;
+  const bool has_worked_long = asked_us_ - working_us_ >= options_.pace->long_hold_us();
+  if (!has_worked_long && !ORRERY_MUTATION("each-script-waits-at-a-busy-slot")) OfferIn(slot);
+}
+
+void AttemptLeader::OfferIn(SlotId slot) {
   SendBundle();
-  Notify(offered_slot_, StepIn(missing->second, Step::Kind::kWithdraw), EncodeLongHold(long_hold_us));
+  Notify(slot, StepIn(held_.at(slot), Step::Kind::kWithdraw), EncodeLongHold(options_.pace->long_hold_us()));
 }
 
 bool AttemptLeader::Tick() {

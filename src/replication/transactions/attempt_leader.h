@@ -14,8 +14,10 @@
 #include "replication/protocol/record_format.h"
 #include "replication/protocol/step.h"
 #include "replication/slots/pending_parts.h"
+#include "replication/transactions/commit_pace.h"
 #include "replication/transactions/commit_record.h"
 #include "replication/transactions/guess_policy.h"
+#include "replication/transactions/long_waits.h"
 
 namespace orrery::replication {
 
@@ -39,6 +41,8 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     size_t part_bytes_at_once = SIZE_MAX;  ///< likewise
     uint64_t room_bytes = UINT64_MAX;      ///< see WriteRoom
     size_t record_piece_bytes = SIZE_MAX;  ///< see ShardOptions
+    const CommitPace* pace = nullptr;
+    const LongWaits* long_waits = nullptr;  ///< null: it never withdraws
   };
   struct Ending {
     /// For the client. nullopt: nothing was applied, and another attempt may succeed.
@@ -68,11 +72,13 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   /// Renews the leases that need it. Call this every kRenewalMs.
   void Renew();
   static constexpr uint64_t kRenewalMs = 300;
-  /// If the attempt has waited for a slot, and for at least wait_us_min, asks that slot to end the wait if it
-  /// is at long work. long_hold_us: see EncodeLongHold. Call this often.
-  void OfferToWithdraw(uint64_t wait_us_min, uint64_t long_hold_us);
+  /// If the attempt has waited long for a slot, asks that slot to end the wait if it is at long work. Call
+  /// this often.
+  void OfferToWithdraw();
+  bool may_withdraw() const { return options_.long_waits != nullptr; }
   /// Whether it waits for its first slot, and holds none.
   bool is_awaiting() const { return !first_.empty() && acquired_ == 0; }
+  uint64_t begun_us() const { return begun_us_; }
   /// Call this ten times a second. Returns whether the attempt is large and makes progress, so that others
   /// should wait for it.
   bool Tick();
@@ -125,6 +131,8 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   void OnAcquired();
   void StartBody();
   void CountStep(Held* held);
+  void OfferIfBusy(SlotId slot);
+  void OfferIn(SlotId slot);
   Step StepIn(const Held& held, Step::Kind kind) const;
   void Notify(SlotId slot, const Step& step, std::string_view payload = {});
   /// Adds a step to the bundle. Calls on_reply with the StepReply, but only if the step succeeds while the
@@ -177,8 +185,9 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   std::function<void(Ending)> on_end_;
   std::shared_ptr<TransactionBody> body_;
   std::vector<SlotId> first_;
-  size_t acquired_ = 0;      ///< of these
-  uint64_t started_us_ = 0;  ///< without the wait for the first of these
+  size_t acquired_ = 0;  ///< of these
+  uint64_t begun_us_ = 0;
+  uint64_t working_us_ = 0;  ///< when it has begun, or has got the first of these slots
   uint64_t asked_us_ = 0;    ///< for its latest slot
   uint64_t offered_us_ = 0;  ///< to withdraw
   SlotId offered_slot_ = 0;

@@ -38,7 +38,8 @@ class CommitPace {
   /// other clients hardly notice that.
   uint64_t patience_us() const {
     if (ORRERY_MUTATION("convoys-wait-for-a-whole-turn")) return turn_ticks() * kTickUs;
-    return std::min(std::max(long_hold_us(), 2 * too_short_us_), kTicksMax * kTickUs);
+    constexpr uint64_t kUsMin = 30'000;
+    return std::min(std::max(kUsMin + kCommitsPerHold * usual_us_, 2 * too_short_us_), kTicksMax * kTickUs);
   }
   /// This patience has run out. The network may have become slow, and only a commit can show that.
   void OnTimeout(uint64_t patience_us) {

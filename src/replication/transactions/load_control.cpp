@@ -85,10 +85,6 @@ void LoadControl::Tick(uint64_t turn_ticks) {
   }
 }
 
-bool LoadControl::IsWaiting(const TransactionId& id) const {
-  return std::ranges::any_of(lanes_, [&](const Lane& lane) { return lane.waiting.contains(id); });
-}
-
 size_t LoadControl::waiting() const {
   size_t count = 0;
   for (const Lane& lane : lanes_) count += lane.waiting.size();

@@ -47,7 +47,6 @@ class LoadControl {
   void Tick(uint64_t turn_ticks);
   void Clear() { lanes_.fill({.limit = budget()}); }
 
-  bool IsWaiting(const TransactionId& id) const;
   size_t waiting() const;
 
  private:

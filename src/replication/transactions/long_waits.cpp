@@ -18,7 +18,7 @@ void LongWaits::NoteBusy(SlotId slot) {
 
 std::optional<SlotId> LongWaits::FindBusy(std::span<const SlotId> slots) const {
   if (busy_.empty()) return std::nullopt;
-  const auto busy = std::ranges::find_if(slots, [this](SlotId slot) { return busy_.contains(slot); });
+  const auto busy = std::ranges::find_if(slots, [this](SlotId slot) { return IsBusy(slot); });
   return busy != slots.end() ? std::optional(*busy) : std::nullopt;
 }
 

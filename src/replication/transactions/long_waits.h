@@ -23,6 +23,7 @@ class LongWaits {
 
   /// The slot counts as busy until it has answered a request.
   void NoteBusy(SlotId slot);
+  bool IsBusy(SlotId slot) const { return busy_.contains(slot); }
   std::optional<SlotId> FindBusy(std::span<const SlotId> slots) const;
   /// Returns false for the first transaction, which must wait at the slot. REQUIRES: the slot counts as busy.
   bool TryAdd(SlotId slot, const TransactionId& id);

@@ -31,6 +31,7 @@ Grouping JointGrouping(const std::vector<WaitingTransaction>& members) {
     joint.slots.insert(joint.slots.end(), member.grouping.slots.begin(), member.grouping.slots.end());
   }
   SortUnique(&joint.slots);
+  joint.on_withdrawn = members.front().grouping.on_withdrawn;  // a larger group dissolves instead
   return joint;
 }
 

@@ -76,6 +76,7 @@ void TransactionRunner::RunWithHolds(WaitingTransaction transaction) {
   Running& running = running_[id];
   running.options = {
       {id, 0}, transaction.session, kLeaseMs, context_.options.event_bytes_max, context_.clock};
+  running.options.pace = &pace_;
   if (context_.options.takes_guesses) running.options.guesses = &guesses_;
   running.options.is_urgent = transaction.member_width || running_.size() <= kUrgentTransactionsMax ||
                               ORRERY_MUTATION("crowds-of-scripts-are-urgent");
@@ -116,12 +117,12 @@ void TransactionRunner::CheckDelays() {
   std::vector<std::shared_ptr<AttemptLeader>> too_slow;
   for (auto& [id, running] : running_) {
     if (running.attempt == nullptr) continue;
-    const bool is_late = now_us >= running.attempt_us + running.patience_us;
+    const bool is_late = now_us >= running.attempt->begun_us() + running.patience_us;
     if (running.grouping.ends_if_delayed && is_late) {
       running.is_out_of_patience = true;
       too_slow.push_back(running.attempt);
     } else if (MayWithdraw(running)) {
-      running.attempt->OfferToWithdraw(pace_.slow_step_us(), pace_.long_hold_us());
+      running.attempt->OfferToWithdraw();
     } else if (running.withdrawals > 0 && running.attempt->is_awaiting() && is_late &&
                !ORRERY_MUTATION("withdrawn-transactions-keep-their-turn")) {
       load_.OnEnded(id);  // more long work has probably followed
@@ -133,9 +134,12 @@ void TransactionRunner::CheckDelays() {
 
 // An attempt that holds nothing withdraws only to make room in its lane and its line. Once is enough for
 // that.
-bool TransactionRunner::MayWithdraw(const Running& running) const {
+bool TransactionRunner::MayWithdraw(const Running& running) {
+  return running.attempt->may_withdraw() && !(running.attempt->is_awaiting() && running.withdrawals > 0);
+}
+
+bool TransactionRunner::HasWithdrawalsLeft(const Running& running) const {
   if (!context_.view->Supports(kWithdrawLevel) || ORRERY_MUTATION("steps-never-withdrawn")) return false;
-  if (running.attempt->is_awaiting() && running.withdrawals > 0) return false;
   return running.withdrawals < context_.options.withdrawals_max ||
          ORRERY_MUTATION("withdrawals-have-no-limit");
 }
@@ -164,8 +168,7 @@ void TransactionRunner::StartAdmitted() {
 }
 
 void TransactionRunner::StartAttempt(Running* running, std::vector<SlotId> first) {
-  if (running->withdrawals < context_.options.withdrawals_max &&
-      !ORRERY_MUTATION("each-transaction-finds-long-work-anew")) {
+  if (HasWithdrawalsLeft(*running) && !ORRERY_MUTATION("each-transaction-finds-long-work-anew")) {
     if (const auto busy = long_waits_.FindBusy(running->grouping.slots)) return AwaitLongWork(running, *busy);
   }
   LeadAttempt(running, std::move(first));
@@ -173,11 +176,11 @@ void TransactionRunner::StartAttempt(Running* running, std::vector<SlotId> first
 
 void TransactionRunner::LeadAttempt(Running* running, std::vector<SlotId> first) {
   ++running->options.id.number;
+  running->options.long_waits = HasWithdrawalsLeft(*running) ? &long_waits_ : nullptr;
   const auto attempt = std::make_shared<AttemptLeader>(
       running->options, &router_, context_.pending_parts,
       [this, running](AttemptLeader::Ending ending) { OnAttemptEnded(running, std::move(ending)); });
   running->attempt = attempt;
-  running->attempt_us = context_.clock->MonotonicUs();
   running->patience_us = pace_.patience_us();
   ScheduleCheck();
   AddNew(running->late_slots, &first);
@@ -211,6 +214,7 @@ void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending e
     return Finish(running, {Outcome::kClusterDown, "the transaction keeps losing its slots"});
   }
   running->attempt = nullptr;
+  running->is_resting = true;
 }
 
 // The transaction keeps its age. Sooner or later it is the oldest one, and then it never yields.
@@ -221,6 +225,7 @@ void TransactionRunner::OnYield(Running* running, SlotId contended, const std::v
     return MoveToLine(running, contended);
   if (running->contended) load_.OnLostAgain(running->options.id.transaction);
   running->contended = contended;
+  running->follows_long_work = false;
   running->has_rivals = true;
   if (slots.size() > running->footprint.width)
     running->footprint = Footprint::Of(slots, context_.options.wide_slots_min);
@@ -237,20 +242,18 @@ void TransactionRunner::AwaitLongWork(Running* running, SlotId slot) {
     return Finish(running, {Outcome::kReply, std::string(kOutOfPatience)});
   const TransactionId id = running->options.id.transaction;
   ++running->withdrawals;
+  if (running->grouping.on_withdrawn) running->grouping.on_withdrawn();
   running->follows_long_work = !ORRERY_MUTATION("blind-writes-need-a-quorum-after-long-work");
   running->contended = slot;
   if (!ORRERY_MUTATION("withdrawn-transactions-keep-their-turn")) load_.OnEnded(id);
-  running->awaits_long_work = long_waits_.TryAdd(slot, id);
   running->attempt = nullptr;
-  if (!running->awaits_long_work) LeadAttempt(running, {slot});
+  if (!long_waits_.TryAdd(slot, id)) LeadAttempt(running, {slot});
   StartAdmitted();
 }
 
 // More long work may follow. So the next attempt takes that slot first.
 void TransactionRunner::OnLongWorkEnded(const TransactionId& id) {
-  Running& running = running_.at(id);
-  running.awaits_long_work = false;
-  AwaitTurn(&running);
+  AwaitTurn(&running_.at(id));
 }
 
 void TransactionRunner::MoveToLine(Running* running, SlotId slot) {
@@ -295,10 +298,8 @@ void TransactionRunner::Tick() {
   std::vector<Running*> resting;
   std::vector<std::function<bool()>> stuck;
   for (auto& [id, running] : running_) {
-    if (running.attempt == nullptr) {
-      if (!load_.IsWaiting(id) && !running.awaits_long_work) resting.push_back(&running);
-      continue;
-    }
+    if (std::exchange(running.is_resting, false)) resting.push_back(&running);
+    if (running.attempt == nullptr) continue;
     if (++running.ticks % kTicksPerRenewal == 0) running.attempt->Renew();
     if (running.attempt->Tick() && running.ticks < kWorkTicksMax &&
         !ORRERY_MUTATION("long-scripts-not-reported"))

@@ -57,14 +57,13 @@ class TransactionRunner final : public Transactions {
     Callback done;
     std::function<bool()> on_stuck;
     Grouping grouping;
-    uint64_t attempt_us = 0;   ///< when the latest attempt began
-    uint64_t patience_us = 0;  ///< of that attempt
+    uint64_t patience_us = 0;  ///< of the latest attempt
     bool is_out_of_patience = false;
     Footprint footprint;
     std::optional<size_t> member_width;
-    /// nullptr: it waits for its turn or for long work, or else the next tick starts one.
+    /// nullptr: it rests, or waits for its turn or for long work.
     std::shared_ptr<AttemptLeader> attempt;
-    bool awaits_long_work = false;
+    bool is_resting = false;          ///< the next tick starts an attempt
     bool follows_long_work = false;   ///< so it asks for that slot first
     bool has_rivals = false;          ///< it has had to wait for its turn, or has yielded
     std::optional<SlotId> contended;  ///< where it has yielded or withdrawn last
@@ -88,7 +87,8 @@ class TransactionRunner final : public Transactions {
   void RunWithHolds(WaitingTransaction transaction);
   void ScheduleCheck();
   void CheckDelays();
-  bool MayWithdraw(const Running& running) const;
+  static bool MayWithdraw(const Running& running);
+  bool HasWithdrawalsLeft(const Running& running) const;
   void AwaitTurn(Running* running);
   void StartAdmitted();
   void StartAttempt(Running* running, std::vector<SlotId> first = {});

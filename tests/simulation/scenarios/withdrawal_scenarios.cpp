@@ -119,6 +119,28 @@ TEST_F(WithdrawalScenario, CrowdLearnsFromTheFirstThatWithdraws) {
   EXPECT_LE(std::ranges::count_if(crowd, [](const Call* call) { return !call->attempts.empty(); }), 2);
 }
 
+// Regression: each of them kept the first slot for a slow step, and other transactions queued behind them
+// all.
+TEST_F(WithdrawalScenario, ScriptsThatDoNotDeclareTheBusySlotLearnFromTheFirst) {
+  RunEndlessScript();
+  for (int i = 0; i < 20; ++i)
+    Send(entry_,
+         {"EVAL", "redis.call('INCR', KEYS[1]) redis.call('INCR', ARGV[1])", "1", Own(0), Own(kBusy)});
+  RunFor(3 * kUnnoticedUs);
+  EXPECT_TRUE(IsServedSoon(Increment(0, 1)));
+}
+
+// Regression: the next blocked client waited half a second for each such move.
+TEST_F(WithdrawalScenario, BlockedMoveLeavesItsElementToTheNextClient) {
+  const Call* stuck = Send(entry_, {"BLMOVE", Own(0), Own(kBusy), "LEFT", "LEFT", "0"});
+  RunFor(10'000);
+  const Call* next = Send(entry_, {"BLMOVE", Own(0), Own(1), "LEFT", "LEFT", "0"});
+  RunEndlessScript();
+  Await(Send(entry_, {"RPUSH", Own(0), "a", "b"}));
+  EXPECT_TRUE(IsServedSoon(next));
+  EXPECT_FALSE(stuck->reply);
+}
+
 TEST_F(WithdrawalScenario, LineDoesNotWaitBehindAnOlderTransaction) {
   RunEndlessTransaction();
   const Call* head = Increment(0, kBusy);
