@@ -318,6 +318,26 @@ TEST(WaitTest, AsksAboutEarlierSlotsOnlyIfTheirCountIsTooLow) {
   EXPECT_EQ(answer_with(2), kKeys + 2);
 }
 
+// Regression: WAIT waited for other clients' long work in a slot that the connection had once written.
+TEST(WaitTest, EvenOneEarlierSlotIsCountedAgainOnlyIfThatCanHelp) {
+  TestServer server("", 1);
+  TestClient client(server.port());
+  const auto slots_counted_by = [&](const std::string& wait) {
+    EXPECT_EQ(client.Ask(wait), "1");
+    std::vector<SlotId> slots;
+    server.threads[0]->Call([&] { slots.swap(server.nodes[0]->awaited); });
+    return slots;
+  };
+  const std::vector both{SlotOf("bar"), SlotOf("foo")};
+  client.Ask("set foo 1");
+  EXPECT_EQ(slots_counted_by("wait 1 0"), std::vector{SlotOf("foo")});
+  client.Ask("set bar 1");
+  EXPECT_EQ(slots_counted_by("wait 1 0"), std::vector{SlotOf("bar")});
+  EXPECT_EQ(slots_counted_by("wait 1 0"), std::vector<SlotId>());
+  EXPECT_EQ(slots_counted_by("wait 2 100"), both);
+  EXPECT_EQ(slots_counted_by("wait 0 0"), both);
+}
+
 TEST(WaitTest, HoldsBackLaterCommandsAndEndsWithItsClient) {
   TestServer server("", 1);
   {
@@ -333,6 +353,7 @@ TEST(WaitTest, HoldsBackLaterCommandsAndEndsWithItsClient) {
     server.threads[0]->Call([&] { std::exchange(server.nodes[0]->waits, {})[0](2); });
     EXPECT_EQ(client.Reply(), "2");
     EXPECT_EQ(client.Reply(), "1");
+    client.Ask("set foo 2");
     client.Send(TestClient::Encode("wait 2 0"));
     ASSERT_TRUE(TestServer::Until([&] {
       size_t waits = 0;

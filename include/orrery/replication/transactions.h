@@ -90,8 +90,9 @@ struct Grouping {
   /// Whether it ends with kLostConflict if many already wait for a turn, and with kOutOfPatience if an
   /// attempt takes so long that it probably waits for something.
   bool ends_if_delayed = false;
-  /// Is called whenever it gives up its slots to wait for long work. Optional.
-  std::function<void()> on_withdrawn = nullptr;
+  /// Is called whenever it gives up its holds to wait for long work in this slot. Optional.
+  using OnWithdrawn = std::function<void(SlotId busy)>;
+  OnWithdrawn on_withdrawn = nullptr;
 };
 
 inline constexpr std::string_view kLostConflict = "conflict";

@@ -36,7 +36,7 @@ struct ResidentLimits {
   size_t memory_bytes = size_t{64} << 20;
   /// The journal. The longer it is, the more changes of a key become one write of its table.
   size_t journal_bytes = size_t{64} << 20;
-  /// A record is checkpointed after this many calls of Tick, even if the journal is short.
+  /// A record is checkpointed after this many calls of Tick, even if the journal is short. At least 1.
   size_t record_ticks = 100;
   /// But not while the loop logs this much per tick. The journal is then soon full anyway.
   size_t busy_tick_bytes = size_t{50} << 10;

@@ -68,10 +68,10 @@ void BlockingOperation::Move() {
   };
   const CommandCall call{&call_->spec(), call_->args()};
   if (!is_atomic_) return RunAcrossSlots(&environment(), call, session(), start, done);
-  RunAtomically(&environment(), call, session(), start, done,
-                /*on_withdrawn=*/[this, alive = shared_from_this()] {
-                  if (has_waited() && !ORRERY_MUTATION("withdrawn-moves-keep-their-reservation")) Leave();
-                });
+  const auto on_withdrawn = [this, alive = shared_from_this()](SlotId busy) {
+    if (has_waited() && !ORRERY_MUTATION("withdrawn-moves-keep-their-reservation")) Leave(/*except=*/busy);
+  };
+  RunAtomically(&environment(), call, session(), start, done, on_withdrawn);
 }
 
 void BlockingOperation::OnTried(std::string reply) {

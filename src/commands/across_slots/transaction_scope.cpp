@@ -33,7 +33,7 @@ struct SavedCommand {
   const CommandSpec* spec;
   replication::Arguments args;
   StartOperation start;
-  std::function<void()> on_withdrawn = nullptr;
+  replication::Grouping::OnWithdrawn on_withdrawn = nullptr;
 };
 
 replication::Grouping GroupingOf(const SavedCommand& command) {
@@ -176,7 +176,8 @@ void RunAcrossSlots(DispatchEnvironment* environment, const CommandCall& call, c
 }
 
 void RunAtomically(DispatchEnvironment* environment, const CommandCall& call, const SessionOptions& session,
-                   const StartOperation& start, Dispatcher::Done done, std::function<void()> on_withdrawn) {
+                   const StartOperation& start, Dispatcher::Done done,
+                   replication::Grouping::OnWithdrawn on_withdrawn) {
   std::shared_ptr<SavedCommand> command = Save(call, session, start);
   command->on_withdrawn = std::move(on_withdrawn);
   RunAsTransaction(environment, std::move(command), /*is_retry=*/false, std::move(done));

@@ -60,11 +60,10 @@ using StartOperation = std::function<void(DispatchEnvironment* environment, cons
 /// instant starts again.
 void RunAcrossSlots(DispatchEnvironment* environment, const CommandCall& call, const SessionOptions& session,
                     const StartOperation& start, Dispatcher::Done done);
-/// The same, whatever the settings are by now. on_withdrawn: see Grouping. REQUIRES: RunsAsTransaction has
-/// been true for the call.
+/// The same, whatever the settings are by now. REQUIRES: RunsAsTransaction has been true for the call.
 void RunAtomically(DispatchEnvironment* environment, const CommandCall& call, const SessionOptions& session,
                    const StartOperation& start, Dispatcher::Done done,
-                   std::function<void()> on_withdrawn = nullptr);
+                   replication::Grouping::OnWithdrawn on_withdrawn = nullptr);
 
 /// The session's options for requests that run at the present instant, and never a second time.
 SessionOptions AtOneInstant(SessionOptions session, ClusterAccess& cluster);

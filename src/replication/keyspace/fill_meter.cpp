@@ -129,6 +129,7 @@ void FillMeter::WatchProgress() {
     return;
   }
   least_bytes_ = std::min(least_bytes_, static_cast<int64_t>(fill.bytes - counted));
+  if (least_bytes_ < least_bytes_before_) node_.is_stalled = false;  // the period may last long
   if (period_end_us_ == 0) period_end_us_ = now_us + kPeriodUs;
   if (now_us < period_end_us_) return;
   period_end_us_ = now_us + kPeriodUs;

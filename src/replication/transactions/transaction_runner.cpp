@@ -242,7 +242,7 @@ void TransactionRunner::AwaitLongWork(Running* running, SlotId slot) {
     return Finish(running, {Outcome::kReply, std::string(kOutOfPatience)});
   const TransactionId id = running->options.id.transaction;
   ++running->withdrawals;
-  if (running->grouping.on_withdrawn) running->grouping.on_withdrawn();
+  if (running->grouping.on_withdrawn) running->grouping.on_withdrawn(slot);
   running->follows_long_work = !ORRERY_MUTATION("blind-writes-need-a-quorum-after-long-work");
   running->contended = slot;
   if (!ORRERY_MUTATION("withdrawn-transactions-keep-their-turn")) load_.OnEnded(id);

@@ -44,7 +44,7 @@ class CopyWait : public std::enable_shared_from_this<CopyWait> {
         on_disk_(on_disk) {
     // A few slots are cheap to ask about. But the answer would also wait for what others have written there.
     constexpr size_t kFewSlots = 16;
-    const bool wants_more = counted_.copies < wanted || written_.none();
+    const bool wants_more = counted_.copies < wanted || wanted == 0;  // 0 only asks for the count
     const bool still_holds = counted_.on_disk == on_disk && counted_.view.lock() == view_;
     if (!still_holds || (wants_more && counted_.slots.count() <= kFewSlots))
       written_ |= std::exchange(counted_.slots, {});
