@@ -119,8 +119,7 @@ TEST_F(WithdrawalScenario, CrowdLearnsFromTheFirstThatWithdraws) {
   EXPECT_LE(std::ranges::count_if(crowd, [](const Call* call) { return !call->attempts.empty(); }), 2);
 }
 
-// Regression: each of them kept the first slot for a slow step, and other transactions queued behind them
-// all.
+// Regression: each script kept the first slot for 15 ms, so other transactions waited for all of them.
 TEST_F(WithdrawalScenario, ScriptsThatDoNotDeclareTheBusySlotLearnFromTheFirst) {
   RunEndlessScript();
   for (int i = 0; i < 20; ++i)
